@@ -5,7 +5,9 @@ extension BuiltinFunction {
             evaluator,
             arguments throws(FEELEvaluationError) in
             guard let list = arguments.list(0) else { return nil }
-            return .boolean(try evaluator.position(of: arguments[1], in: list) != nil)
+            if try evaluator.position(of: arguments[1], in: list) != nil { return .boolean(true) }
+            evaluator.noteAbsence(of: arguments[1], among: list)
+            return .boolean(false)
         },
         BuiltinFunction("count", "list... -> number") { _, arguments in arguments.list(0).map { .integer($0.count) } },
         BuiltinFunction("is empty", "list: list -> boolean") { _, arguments in
@@ -40,6 +42,7 @@ extension BuiltinFunction {
                 if try evaluator.skips(element, at: index, seeking: arguments[1]) { continue }
                 if try evaluator.equal(element, arguments[1]) == true { result.append(.integer(index + 1)) }
             }
+            if result.isEmpty { evaluator.noteAbsence(of: arguments[1], among: list) }
             return try evaluator.produce(result)
         },
         BuiltinFunction("sublist", "list, start position: number, length?: number -> list", sublist),

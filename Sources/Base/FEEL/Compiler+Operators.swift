@@ -36,17 +36,23 @@ extension Compiler {
 
     private mutating func arithmetic(_ operation: ArithmeticOperator, _ left: Node, _ right: Node) -> Operation {
         let (left, right) = (self.compile(left), self.compile(right))
+        let isData = (left: !left.isConstant, right: !right.isConstant)
         return Operation { evaluator throws(FEELEvaluationError) in
             try evaluator.begin()
             let first = try left.evaluate(&evaluator)
             let second = try right.evaluate(&evaluator)
             evaluator.leave()
-            return try evaluator.apply(operation, first, second)
+            let result = try evaluator.apply(operation, first, second)
+            if result.isNull {
+                evaluator.noteEmptied(operation, first, second, isLeftData: isData.left, isRightData: isData.right)
+            }
+            return result
         }.folded([left, right])
     }
 
     private mutating func comparison(_ comparison: ComparisonOperator, _ left: Node, _ right: Node) -> Operation {
         let (left, right) = (self.compile(left), self.compile(right))
+        let testsNull = left.literal?.isNull == true || right.literal?.isNull == true
         guard let literal = right.literal, !left.isConstant else {
             return Operation { evaluator throws(FEELEvaluationError) in
                 try evaluator.begin()
@@ -55,6 +61,7 @@ extension Compiler {
                 let second = try right.evaluate(&evaluator)
                 evaluator.leave()
                 let result = try evaluator.compare(comparison, first, second)
+                if !testsNull, !result.isNull { evaluator.trail.suspect(mark..<evaluator.trail.count) }
                 evaluator.trail.settle(result, since: mark)
                 return result
             }.folded([left, right])
@@ -67,6 +74,7 @@ extension Compiler {
             try evaluator.step()
             evaluator.leave()
             let result = try evaluator.compare(comparison, value, literal)
+            if !testsNull, !result.isNull { evaluator.trail.suspect(mark..<evaluator.trail.count) }
             evaluator.trail.settle(result, since: mark)
             return result
         }
@@ -81,7 +89,19 @@ extension Compiler {
             var value = try first.evaluate(&evaluator)
             for index in operators.indices {
                 let operand = try operands[index].evaluate(&evaluator)
-                value = try evaluator.apply(operators[index], value, operand)
+                let result = try evaluator.apply(operators[index], value, operand)
+                if result.isNull {
+                    let isLeftData = index > 0 || !first.isConstant
+                    let isRightData = !operands[index].isConstant
+                    evaluator.noteEmptied(
+                        operators[index],
+                        value,
+                        operand,
+                        isLeftData: isLeftData,
+                        isRightData: isRightData
+                    )
+                }
+                value = result
             }
             evaluator.leave()
             return value
@@ -107,7 +127,7 @@ extension Compiler {
                 case let other:
                     hasNull = true
                     let word = decisive ? "or" : "and"
-                    evaluator.trail.raise(.error, "An operand of '\(word)' must be a boolean, not \(other.typeName)")
+                    evaluator.raise(.error, "An operand of '\(word)' must be a boolean, not \(other.typeName)")
                 }
             }
             evaluator.leave()
@@ -124,9 +144,10 @@ extension Compiler {
             let last = try upper.evaluate(&evaluator)
             evaluator.leave()
             guard let low = evaluator.order(value, first), let high = evaluator.order(value, last) else {
-                return evaluator.null(
+                return evaluator.mismatch(
                     "Can't compare \(value.typeName) with \(first.typeName) and \(last.typeName)",
-                    as: Evaluator.fault(value, first, last)
+                    value,
+                    last.isNull ? last : first
                 )
             }
             return .boolean(low >= 0 && high <= 0)
@@ -147,6 +168,7 @@ extension Compiler {
             let answer = try evaluator.passes(value, anyOf: tests)
             if bindsInput { evaluator.slots.removeLast() }
             evaluator.leave()
+            if answer == false { evaluator.trail.suspect(mark..<evaluator.trail.count) }
             evaluator.trail.settle(.optional(answer), since: mark)
             if let answer { return .boolean(answer) }
             return evaluator.null("Can't test whether \(value.typeName) is in the list or range", as: nil)

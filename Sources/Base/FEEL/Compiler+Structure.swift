@@ -46,7 +46,7 @@ extension Compiler {
             } else {
                 values.append(self.compile(entry.value))
             }
-            self.push(.variable(entry.key))
+            self.push(.entry(entry.key))
         }
         self.pop(entries.count)
         // The keys are placed once; an evaluation only fills in the values, up to a key that is repeated.
@@ -122,7 +122,10 @@ extension Compiler {
             }
             let failedConditions = mark..<evaluator.trail.count
             let result = try values[branch].evaluate(&evaluator)
-            if !result.isNull { evaluator.trail.drop(failedConditions) }
+            if !result.isNull {
+                evaluator.trail.suspect(failedConditions)
+                evaluator.trail.drop(failedConditions)
+            }
             return result
         }
     }
@@ -130,18 +133,23 @@ extension Compiler {
     // MARK: - Postfix
 
     private enum Step: Sendable {
-        case property(String)
+        case property(String, FEELMember)
         case element(Int)
         case filter(Operation, [KeyScan])
         case invoke(Arguments)
     }
 
     private mutating func postfix(_ base: Node, _ steps: [PostfixStep]) -> Operation {
+        var path: [String] = []
+        if case .variable(let name) = base { path = [name] }
+        let isInList = path.contains { !self.places(of: $0).isEmpty }
         let base = self.compile(base)
         var compiled: [Step] = []
         for step in steps {
             switch step {
-            case .property(let name): compiled.append(.property(name))
+            case .property(let name):
+                path = path.suffix(FEELMember.depthLimit - 1) + [name]
+                compiled.append(.property(name, self.member(path.joined(separator: "."), isInList: isInList)))
             case .element(let index): compiled.append(.element(index))
             case .filter(let condition):
                 let scans = self.scans(in: condition, for: .equal, element: nil)
@@ -155,7 +163,8 @@ extension Compiler {
             var value = try base.evaluate(&evaluator)
             for step in compiled {
                 switch step {
-                case .property(let name): value = try evaluator.property(name, of: value, since: mark)
+                case .property(let name, let member):
+                    value = try evaluator.property(name, member, of: value, since: mark)
                 case .element(let index): value = evaluator.element(index, of: value, since: mark)
                 case .filter(let condition, let scans):
                     value = try evaluator.filter(value, condition, scans, since: mark)

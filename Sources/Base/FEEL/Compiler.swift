@@ -1,6 +1,9 @@
 /// Turns a parsed expression into operations. The kinds of nodes are dealt with in groups, as in the parser: its
 /// limit of nesting bounds the recursion here, too.
 struct Compiler {
+    /// Keeps the search in `members` short.
+    static let memberLimit = 256
+
     /// The frame of the expression, and those of the functions around the current node.
     private var frames: [NameFrame]
     /// True once something asks for random values.
@@ -11,6 +14,8 @@ struct Compiler {
     let known: FEELNames?
     /// The names that may be looked up in the scope, once for each use.
     var globals: [String] = []
+    /// The paths that it reads, each once.
+    var members: [String] = []
     /// The names that the expression invokes.
     let invoked: Set<String>
 
@@ -97,9 +102,11 @@ struct Compiler {
     private mutating func variable(_ name: String) -> Operation {
         let places = self.places(of: name)
         if places.count == 1, case .variable(let storage) = places[0] {
+            let isEntry = self.frames[self.frames.count - 1].isEntry(storage)
             return Operation { evaluator throws(FEELEvaluationError) in
                 try evaluator.step()
                 let value = evaluator.value(at: storage)
+                if isEntry, evaluator.environment.findsDoubts { evaluator.noteEntry(name, value) }
                 if evaluator.trail.count > 0, case .slot(let index) = storage {
                     evaluator.trail.recall(evaluator.frame + index, value)
                 }
@@ -114,9 +121,16 @@ struct Compiler {
                 return evaluator.global(name, builtin)
             }
         }
+        guard places.contains(where: \.isOfElement) else {
+            return Operation { evaluator throws(FEELEvaluationError) in
+                try evaluator.step()
+                return evaluator.find(name, in: places) ?? evaluator.global(name, builtin)
+            }
+        }
+        let member = self.member(name)
         return Operation { evaluator throws(FEELEvaluationError) in
             try evaluator.step()
-            return evaluator.find(name, in: places) ?? evaluator.global(name, builtin)
+            return evaluator.value(of: member, in: places, builtin)
         }
     }
 

@@ -14,9 +14,10 @@ extension Evaluator {
             return try self.produce(first + second)
         }
         if let result = self.temporal(operation, left, right) { return result }
-        return self.null(
+        return self.mismatch(
             "Can't apply '\(operation.rawValue)' to \(left.typeName) and \(right.typeName)",
-            as: Evaluator.fault(left, right)
+            left,
+            right
         )
     }
 
@@ -55,12 +56,12 @@ extension Evaluator {
         }
         if comparison == .equal || comparison == .notEqual {
             guard let isEqual = try self.equal(left, right) else {
-                return self.null(Evaluator.incomparable(left, right))
+                return self.mismatch(Evaluator.incomparable(left, right), left, right)
             }
             return .boolean(isEqual == (comparison == .equal))
         }
         guard let order = self.order(left, right) else {
-            return self.null(Evaluator.incomparable(left, right), as: Evaluator.fault(left, right))
+            return self.mismatch(Evaluator.incomparable(left, right), left, right)
         }
         return .boolean(Evaluator.holds(comparison, order))
     }
@@ -104,6 +105,7 @@ extension Evaluator {
                     return true
                 }
             }
+            self.noteAbsence(of: value, among: elements)
             return false
         default: return try self.equal(value, test)
         }

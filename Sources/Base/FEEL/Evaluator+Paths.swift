@@ -3,6 +3,7 @@ extension Evaluator {
     /// - Parameter mark: where the trail of the value begins.
     mutating func property(
         _ name: String,
+        _ member: FEELMember,
         of value: FEELValue,
         since mark: Int
     ) throws(FEELEvaluationError) -> FEELValue {
@@ -11,14 +12,19 @@ extension Evaluator {
             if case .context(let context) = value { part = context[name] ?? .null }
             self.trail.select(.key(name), giving: part, since: mark)
         }
-        return try self.property(name, of: value)
+        return try self.property(name, member, of: value, isInList: false)
     }
 
-    private mutating func property(_ name: String, of value: FEELValue) throws(FEELEvaluationError) -> FEELValue {
+    private mutating func property(_ name: String, _ member: FEELMember, of value: FEELValue, isInList: Bool)
+        throws(FEELEvaluationError) -> FEELValue
+    {
         switch value {
         case .context(let context):
-            if let entry = context[name] { return entry }
-            return self.null("No context entry found with key '\(name)'", as: .missing)
+            guard let entry = context[name] else {
+                return self.lacking(member, "No context entry found with key '\(name)'", isInList: isInList)
+            }
+            self.foundMembers |= member.bit
+            return entry
         case .list(let elements):
             try self.glance(count: elements.count)
             var values: [FEELValue] = []
@@ -28,10 +34,10 @@ extension Evaluator {
                 let mark = self.trail.count
                 if case .list = element {
                     try self.enter()
-                    values.append(try self.property(name, of: element))
+                    values.append(try self.property(name, member, of: element, isInList: true))
                     self.leave()
                 } else {
-                    values.append(try self.property(name, of: element))
+                    values.append(try self.property(name, member, of: element, isInList: true))
                 }
                 self.trail.nest(at: .index(values.count - 1), since: mark)
                 self.trail.thin(since: start)
@@ -102,6 +108,7 @@ extension Evaluator {
             }
         }
         if self.trail.count > mark {
+            self.trail.suspect(start..<self.trail.count)
             // A condition that has failed explains an empty list, and the nulls that may come of that.
             if !results.isEmpty { self.trail.drop(start..<self.trail.count) }
             if !results.contains(where: \.mayHoldNull) { self.trail.drop(mark..<start) }

@@ -14,6 +14,8 @@ struct Evaluator {
     var trail = FailureTrail()
     /// Those of the expressions that a `FEELEvaluation` has finished.
     var failures: [FEELFailure] = []
+    /// The bits of the members that a value has had.
+    var foundMembers: UInt64 = 0
     /// How many results of `uuid()` and `random number()` were handed out.
     var randomCount: UInt64 = 0
     private(set) var stepCount = 0
@@ -167,7 +169,7 @@ struct Evaluator {
     /// - Parameter kind: nil if it is no failure. Otherwise the warning must not contain a value.
     mutating func null(_ warning: @autoclosure () -> String, as kind: FEELFailure.Kind? = .error) -> FEELValue {
         self.warn(warning())
-        if let kind { self.trail.raise(kind, warning()) }
+        if let kind { self.raise(kind, warning()) }
         return .null
     }
 
@@ -207,6 +209,17 @@ struct Evaluator {
         return self.null("No variable found with name '\(name)'", as: .missing)
     }
 
+    /// A name in a filter, which is an entry of the element or a variable.
+    mutating func value(of member: FEELMember, in places: [Place], _ builtin: FEELValue?) -> FEELValue {
+        var found = self.find(member.path, in: places) ?? self.scope.value(of: member.path)
+        if found == nil, builtin != nil, self.follows(.standard) { found = builtin }
+        guard let found else {
+            return self.lacking(member, "No variable found with name '\(member.path)'", isInList: true)
+        }
+        self.foundMembers |= member.bit
+        return found
+    }
+
     /// Asks for the dialect where it decides a result, which is then no constant.
     mutating func follows(_ dialect: FEELDialect) -> Bool {
         self.dependsOnDialect = true
@@ -224,7 +237,7 @@ struct Evaluator {
         default: return value
         }
         guard case .named(let name) = zone, self.offset(zone: name, utc: 0) == nil else { return value }
-        self.trail.raise(.error, "The time zone is unknown")
+        self.raise(.error, "The time zone is unknown")
         return self.null("The time zone '\(name)' is unknown", as: nil)
     }
 

@@ -26,6 +26,8 @@ package struct FEELEnvironment: Sendable {
     /// database's session. Without it, the former are in UTC and the latter have no order.
     package var localZone: String?
     package var alias: FEELAlias?
+    /// Whether results have `doubts`.
+    package var findsDoubts = false
 
     /// An environment; without rules only UTC and fixed offsets are known.
     package init(
@@ -57,6 +59,10 @@ package struct FEELResult: Sendable, Equatable {
     package var failures: [FEELFailure] = []
     /// How many errors there were, also those that the expression has handled.
     package var errorCount = 0
+    /// Each once, in the order of evaluation. The errors in `failures` are among them.
+    package var doubts: [FEELDoubt] = []
+    /// The bits of the paths that had a value at least once. See `FEELExpression.members(in:)`.
+    package var foundMembers: UInt64 = 0
 }
 
 /// Why an evaluation was aborted.

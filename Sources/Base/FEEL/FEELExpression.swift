@@ -11,6 +11,7 @@ package struct FEELExpression: Sendable {
     /// The feature level that a cluster needs to store it: to nodes of an earlier one it is a syntax error.
     package let featureLevel: UInt32
     let root: Operation
+    private let members: [String]
 
     /// Parses an expression. Variables whose names contain blanks or operators must be given as `knownNames`.
     package init(_ source: String, limits: FEELLimits = .default, knownNames: [String] = []) throws(FEELSyntaxError) {
@@ -29,6 +30,7 @@ package struct FEELExpression: Sendable {
         let node = try parser.parseAll()
         var compiler = Compiler(known: known, invoked: parser.invoked)
         self.root = compiler.compile(node)
+        self.members = compiler.members
         self.featureLevel = parser.featureLevel
         self.usesRandomness = compiler.usesRandomness
         self.variableNames = parser.free
@@ -36,6 +38,11 @@ package struct FEELExpression: Sendable {
 
     /// The value, if it is known to be the same in every evaluation.
     package var constant: FEELValue? { self.root.constant }
+
+    /// The paths, like `billing.zip`, that have these bits.
+    package func members(in bits: UInt64) -> [String] {
+        self.members.indices.filter { bits & (1 << UInt64($0 % 64)) != 0 }.map { self.members[$0] }
+    }
 
     /// Evaluates the expression. What is missing or of the wrong type becomes null with a warning; only limits are
     /// errors.
@@ -49,6 +56,8 @@ package struct FEELExpression: Sendable {
         var result = FEELResult(value: value, warnings: evaluator.warnings, steps: evaluator.stepCount)
         result.failures = evaluator.trail.conclude(value, of: self.source, since: 0)
         result.errorCount = evaluator.trail.errorCount
+        result.doubts = evaluator.trail.doubts
+        result.foundMembers = evaluator.foundMembers
         return result
     }
 }

@@ -142,8 +142,7 @@ extension Evaluator {
             if range.comparison == nil, range.start.isNull || range.end.isNull { return }
             other = range.start.isNull ? range.end : range.start
         }
-        guard let kind = Evaluator.fault(value, other) else { return }
-        self.trail.raise(kind, Evaluator.incomparable(value, other))
+        self.raiseMismatch(Evaluator.incomparable(value, other), value, other)
     }
 }
 

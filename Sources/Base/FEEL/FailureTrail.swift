@@ -8,6 +8,8 @@ struct FailureTrail {
     private struct Entry {
         let kind: FEELFailure.Kind
         let reason: String
+        /// What it means if the null is used like a value, or is in the result.
+        let doubt: FEELDoubt?
         /// Where in the value the null is.
         var path: [Step] = []
         /// True once a function has rearranged the value: the null is somewhere below `path`, if it is still there.
@@ -31,13 +33,42 @@ struct FailureTrail {
 
     private var entries: [Entry] = []
     private(set) var errorCount = 0
+    private(set) var doubts: [FEELDoubt] = []
 
     @inline(__always) var count: Int { self.entries.count }
 
     /// The value that is being computed is null for this reason.
-    mutating func raise(_ kind: FEELFailure.Kind, _ reason: @autoclosure () -> String) {
+    mutating func raise(_ kind: FEELFailure.Kind, _ reason: String, _ doubt: FEELDoubt?) {
         if kind == .error { self.errorCount += 1 }
-        if self.hasRoom(for: kind) { self.entries.append(Entry(kind: kind, reason: reason())) }
+        if self.hasRoom(for: kind) { self.entries.append(Entry(kind: kind, reason: reason, doubt: doubt)) }
+    }
+
+    /// The same for a null that is no failure.
+    mutating func raise(_ doubt: FEELDoubt) { self.raise(.missing, doubt.reason, doubt) }
+
+    /// Keeps a doubt, whatever becomes of the value.
+    mutating func add(_ doubt: FEELDoubt) {
+        let isKnown = self.doubts.contains { $0.reason == doubt.reason && $0.isHandled == doubt.isHandled }
+        if !isKnown, self.doubts.count < FailureTrail.limit { self.doubts.append(doubt) }
+    }
+
+    /// An operation has taken these nulls for values, such as false, although the expression has not tested for them.
+    @inline(__always)
+    mutating func suspect(_ range: Range<Int>) {
+        if !range.isEmpty { self.suspectEntries(range) }
+    }
+
+    private mutating func suspectEntries(_ range: Range<Int>) {
+        for index in range { if let doubt = self.entries[index].doubt { self.add(doubt) } }
+    }
+
+    /// `get or else` replaces the null of an argument.
+    private mutating func applyDefault(to argument: Step, since mark: Int) {
+        for entry in self.entries[mark...] where entry.path.first == argument {
+            guard var doubt = entry.doubt, doubt.withDefault != .settles else { continue }
+            doubt.isHandled = doubt.withDefault == .mayHide
+            self.add(doubt)
+        }
     }
 
     private func hasRoom(for kind: FEELFailure.Kind) -> Bool {
@@ -70,7 +101,11 @@ struct FailureTrail {
 
     private mutating func settleEntries(_ result: FEELValue, since mark: Int) {
         self.revise(since: mark) { entry in
-            if result.isNull { entry = Entry(kind: entry.kind, reason: entry.reason) } else { entry.loosen() }
+            if result.isNull {
+                entry = Entry(kind: entry.kind, reason: entry.reason, doubt: entry.doubt)
+            } else {
+                entry.loosen()
+            }
             return result.mayHoldNull
         }
     }
@@ -128,6 +163,7 @@ struct FailureTrail {
         func given(_ parameter: Int) -> Int { positions.firstIndex(of: parameter) ?? parameter }
         switch function {
         case "get or else":
+            if arguments[given(0)].isNull { self.applyDefault(to: .index(given(0)), since: mark) }
             self.select(.index(given(arguments[given(0)].isNull ? 1 : 0)), giving: result, since: mark)
         case "context put" where !result.isNull, "put" where !result.isNull:
             guard case .string(let key) = arguments[given(1)] else { return self.settle(result, since: mark) }
@@ -147,7 +183,10 @@ struct FailureTrail {
                 }
                 return true
             }
-        default: self.settle(result, since: mark)
+        case "is defined", "is null", "is": self.settle(result, since: mark)
+        default:
+            if !result.mayHoldNull { self.suspect(mark..<self.count) }
+            self.settle(result, since: mark)
         }
     }
 
@@ -191,6 +230,8 @@ struct FailureTrail {
         var failures: [FEELFailure] = []
         for entry in self.entries[mark...] {
             guard let path = FailureTrail.locate(entry, in: result) else { continue }
+            if let doubt = entry.doubt { self.add(doubt) }
+            if entry.doubt?.kind == .nullOperand { continue }
             let failure = FEELFailure(kind: entry.kind, reason: entry.reason, source: source, path: path)
             if !failures.contains(failure) { failures.append(failure) }
         }

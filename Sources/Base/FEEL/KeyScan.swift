@@ -12,6 +12,8 @@ struct KeyScan: Sendable {
     let wanted: Operation
     /// The names that must not be entries of the element, where they would mean something else.
     let outerNames: [String]
+    /// The bits of the members on the way to the key.
+    let members: UInt64
 
     /// Nil where only the condition can tell.
     func key(of element: FEELValue) -> FEELValue? {
@@ -40,11 +42,21 @@ extension Compiler {
         let own = element ?? "item"
         return [(left, right), (right, left)].compactMap { key, wanted in
             guard let path = key.path, let names = wanted.plainNames, !names.contains(own) else { return nil }
+            var members: UInt64 = 0
+            for end in path.indices.prefix(FEELMember.depthLimit) {
+                members |= self.member(path[...end].joined(separator: ".")).bit
+            }
             guard path[0] == own else {
-                return element == nil ? KeyScan(path: path, wanted: self.compile(wanted), outerNames: names) : nil
+                guard element == nil else { return nil }
+                return KeyScan(path: path, wanted: self.compile(wanted), outerNames: names, members: members)
             }
             let outerNames = element == nil ? names + [own] : []
-            return KeyScan(path: Array(path.dropFirst()), wanted: self.compile(wanted), outerNames: outerNames)
+            return KeyScan(
+                path: Array(path.dropFirst()),
+                wanted: self.compile(wanted),
+                outerNames: outerNames,
+                members: members
+            )
         }
     }
 }
@@ -88,6 +100,7 @@ extension Evaluator {
                 elements.prefix(KeyScan.minimalCount).contains { scan.key(of: $0) != nil }
             })
         else { return elements }
+        self.foundMembers |= scan.members
         let before = (trail: self.trail, randomCount: self.randomCount)
         let wanted = try scan.wanted.evaluate(&self)
         // The condition has to report each failure, and to draw each random value.

@@ -15,6 +15,8 @@ enum Place: Sendable {
     /// The function that runs, if the context it is stored in calls it by that name.
     case function(Storage)
 
+    var isOfElement: Bool { if case .entry = self { true } else { false } }
+
     private func moved(_ move: (Storage) -> Storage) -> Place {
         switch self {
         case .variable(let storage): .variable(move(storage))
@@ -32,6 +34,8 @@ struct NameFrame {
     /// What a slot holds.
     enum Holder {
         case variable(String)
+        /// An earlier entry of a context.
+        case entry(String)
         case item
         /// The function itself, whose name only the evaluation knows.
         case function
@@ -48,12 +52,17 @@ struct NameFrame {
         return self.captured.count - 1
     }
 
+    func isEntry(_ storage: Storage) -> Bool {
+        guard case .slot(let slot) = storage, case .entry = self.holders[slot] else { return false }
+        return true
+    }
+
     /// The places of a name in this frame, innermost first, and whether the last of them surely has it.
     func places(of name: String) -> (places: [Place], isFound: Bool) {
         var places: [Place] = []
         for slot in self.holders.indices.reversed() {
             switch self.holders[slot] {
-            case .variable(let bound):
+            case .variable(let bound), .entry(let bound):
                 if Evaluator.areEqual(bound, name) { return (places + [.variable(.slot(slot))], true) }
             case .item:
                 places.append(.entry(.slot(slot)))

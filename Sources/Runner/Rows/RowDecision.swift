@@ -24,6 +24,7 @@ package final class RowDecision {
         _ warn: (String) -> Void
     ) throws(RowFault) -> FEELValue {
         var environment = environment
+        environment.findsDoubts = false
         if model.usesRandomness { environment.randomSeed = .random(in: .min ... .max) }
         let result = model.evaluate(id, variables: scope, environment: environment, trace: false)
         if let failure = result.failure {

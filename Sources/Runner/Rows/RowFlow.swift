@@ -70,6 +70,7 @@ package final class RowFlow {
     ) {
         (self.source, self.rules, self.rejects) = (source, rules, rejects)
         (self.errorLimit, self.attempt) = (errorLimit, attempt)
+        rules.warn(in: attempt)
         seed.add(version ?? 0)
         // Nor does it mix those of two states of a lookup.
         for lookup in rules.lookups { seed.add(lookup.checksum) }
@@ -109,7 +110,10 @@ package final class RowFlow {
                 warnings += 1
                 if warnings <= Self.notedLimit { attempt.note("row \(number): \(warning)") }
             }
-            if rules.lookups.contains(where: { $0.isMissing }) { unmatched += 1 }
+            if rules.lookups.contains(where: { $0.isMissing }) {
+                unmatched += 1
+                for lookup in rules.lookups { try lookup.checkSpelling(row: number, attempt) }
+            }
             guard let row else { return true }
             try take(row)
             written += 1
@@ -122,6 +126,12 @@ package final class RowFlow {
             try skip(input, code: fault.code, reason: fault.describe(row: number, line: input.line))
         }
         return true
+    }
+
+    /// For a source that should never be empty, whatever its format.
+    func warnIfEmpty() throws {
+        source.warnIfEmpty(attempt)
+        try attempt.checkWarnings()
     }
 
     /// Counts a row as bad which was handed over, but which its target has refused.
@@ -171,9 +181,11 @@ package final class RowFlow {
     {
         checksums = (seed, seed)
         guard earlier.read > 0 else { return true }
+        // The rejects file is written anew by each attempt, and a strict job must not pass over a warning.
+        let evaluates = rejects != nil || attempt.isStrict
+        rules.doubts?.seesAllRows = evaluates
         while source.position < earlier.read {
-            // The rejects file is written anew by each attempt.
-            guard try rejects == nil ? read() : next(take) else { return false }
+            guard try evaluates ? next(take) : read() else { return false }
             if rejects != nil, let reason = refusals[source.position] { try refuse(input, reason: reason) }
         }
         guard position.checksum == earlier.checksum else { return false }

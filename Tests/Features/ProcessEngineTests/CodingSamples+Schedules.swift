@@ -103,6 +103,7 @@ extension CodingSamples {
         ("remoteRunRemoved", RemoteRunRemoved(key)),
         ("expectationSaved", ExpectationSaved(ExpectationRecord(key: key, awaitedSince: 1, successDueAt: 2))),
         ("expectationRemoved", ExpectationRemoved(key)),
+        ("runWarned", RunWarned(key: key, reason: "a")),
         ("runPlaceFreed", RunPlaceFreed(key: key)), ("runMessageExpired", RunMessageExpired(messageKey: key)),
         (
             "triggerLetterKept",

@@ -228,13 +228,15 @@ struct BundleRun {
         document["incidents"] = .array(incidents)
         let failed = try await FailedExpressions(ofInstance: self.key, self.session.connection)
         if !failed.items.isEmpty { document["failedExpressions"] = .array(failed.items) }
-        for line in failed.lines where !self.session.isJSON {
+        for (item, line) in zip(failed.items, failed.lines)
+        where !self.session.isJSON && StepWarning.among([item]).isEmpty {
             Console.note("warning: an expression has failed, and gave null: \(line)")
         }
-        let warnings = try await StepWarning.all(ofRun: self.key, self.session.connection)
+        let warnings =
+            try await StepWarning.among(failed.items) + StepWarning.all(ofRun: self.key, self.session.connection)
         if !warnings.isEmpty { document["warnings"] = .array(warnings.map(\.json)) }
         for warning in warnings where !self.session.isJSON {
-            Console.note(TerminalText.sanitized("warning: \(warning.elementID): \(warning.message)"))
+            Console.note(TerminalText.sanitized("warning: \(warning.line)"))
         }
         try self.session.show(document.value) {
             outputs.map { [TerminalText.sanitizedLines(String(decoding: $0.serializedPretty(), as: UTF8.self))] } ?? []

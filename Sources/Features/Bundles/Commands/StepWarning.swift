@@ -8,8 +8,29 @@ struct StepWarning: Hashable {
 
     let elementID: String
     let message: String
+    /// By which a step accepts it. Runners of earlier releases give none.
+    let name: String?
 
-    var json: JSONValue { JSONFields(texts: ["elementId": self.elementID, "message": self.message]).value }
+    /// - Parameter line: the message, and the name in brackets.
+    init(elementID: String, line: Substring) {
+        self.elementID = elementID
+        let last = line.split(separator: " ").last ?? ""
+        let isNamed = line.hasSuffix(" " + last) && last.hasPrefix("[") && last.hasSuffix("]")
+        self.name = isNamed ? String(last.dropFirst().dropLast()) : nil
+        self.message = String(line.dropLast(isNamed ? last.count + 1 : 0))
+    }
+
+    var json: JSONValue {
+        JSONFields(texts: ["elementId": self.elementID, "name": self.name, "message": self.message]).value
+    }
+
+    var line: String { "\(self.elementID): \(self.message)" + (self.name.map { " [\($0)]" } ?? "") }
+
+    /// The warnings about a run's own expressions. The server keeps them with the failed ones, which have no name.
+    static func among(_ failedExpressions: [JSONValue]) -> [StepWarning] {
+        failedExpressions.map { StepWarning(elementID: $0.text("elementId"), line: $0.text("reason")[...]) }
+            .filter { $0.name != nil }
+    }
 
     /// The first ones of a run, each once. They are taken from the logs, because a step without an id keeps no result.
     static func all(ofRun key: String, _ connection: ServerConnection) async throws -> [StepWarning] {
@@ -29,8 +50,7 @@ struct StepWarning: Hashable {
         var seen: Set<StepWarning> = []
         for item in items {
             for line in item.text("text").split(whereSeparator: \.isNewline) where line.hasPrefix(Self.mark) {
-                let message = String(line.dropFirst(Self.mark.count))
-                let warning = StepWarning(elementID: item.text("elementId"), message: message)
+                let warning = StepWarning(elementID: item.text("elementId"), line: line.dropFirst(Self.mark.count))
                 if seen.insert(warning).inserted { warnings.append(warning) }
             }
         }

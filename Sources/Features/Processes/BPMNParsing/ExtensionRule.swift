@@ -36,7 +36,23 @@ struct ExtensionRule: Sendable {
         .genericNode,
         .activation,
         .assignment,
+        .warnings,
     ]
+
+    /// A bundle's `strict` and `accept`.
+    private static let warnings = ExtensionRule(
+        name: "warnings",
+        attributes: ["strict": .word(["true", "false"]), "accept": .text],
+        children: [
+            ExtensionRule(
+                name: "accept",
+                attributes: ["element": .text, "names": .text],
+                required: ["element", "names"],
+                isRepeatable: true
+            )
+        ],
+        applies: { $0.kind == .process }
+    )
 }
 
 extension ModelBuilder {
@@ -56,6 +72,7 @@ extension ModelBuilder {
     mutating func requireLevel(for element: Element) {
         let failover = element[extension: "serviceNode"]?.child("selection")?["failover"]
         self.draft.featureLevel = failover != nil || element[extension: "assignment"] != nil ? 3 : 2
+        if element[extension: "warnings"] != nil { self.draft.featureLevel = 5 }
     }
 
     static func rule(named name: String) -> ExtensionRule? { ExtensionRule.all.first { $0.name == name } }

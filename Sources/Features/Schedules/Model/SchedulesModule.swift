@@ -19,7 +19,8 @@ extension Module {
             CalendarSaved.self, CalendarFollowed.self, CalendarRemoved.self, DeliverySaved.self, DeliveryRemoved.self,
             WatchSaved.self, WatchRenewed.self, WatchRemoved.self, WatchCursorSaved.self, WatchCursorRemoved.self,
             RemoteRunSaved.self, RemoteRunRemoved.self, ExpectationSaved.self, ExpectationRemoved.self,
-            RunPlaceFreed.self, RunMessageExpired.self, TriggerLetterKept.self, TriggerLetterReplayed.self,
+            RunPlaceFreed.self, RunWarned.self,
+            RunMessageExpired.self, TriggerLetterKept.self, TriggerLetterReplayed.self,
             TriggerLetterDiscarded.self, TenantRoomSaved.self, TenantRoomRemoved.self,
         ],
         commands: [
@@ -72,6 +73,8 @@ package final class Scheduler: ExpiringRuntime {
     var letterLimit: Int64 = 1_000
     /// While a run starts: the instances without a run that have begun to wait. Its own has no run until then.
     var earlyWaits: Set<Key>?
+    /// The same for warnings, with the reason that the run gets.
+    var earlyWarnings: [Key: String]?
     private let rules: any TimeZoneRules
     private let hold: ScheduleHold?
     /// With the text that each was read from: what a rollback leaves here does no harm.

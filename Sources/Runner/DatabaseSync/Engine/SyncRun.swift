@@ -44,12 +44,22 @@ final class SyncRun {
             entries = try quarantine.entries(in: sessions.target)
         }
         ledger.close()
+        try checkWarnings(end.progress, hasMoreRows: false)
         var result = end.progress.tally.json
         result.set("name", .string(definition.name))
         result.set("quarantined", .count(entries.count))
         result.set("quarantine", Quarantine.list(entries))
         result.set("conflicts", Quarantine.list(entries.filter { $0.isConflict && $0.job == definition.job }))
-        return .object(result)
+        return definition.attempt.withWarnings(.object(result))
+    }
+
+    /// - Parameter committed: without the batch that is still open.
+    private func checkWarnings(_ committed: Ledger.Progress, hasMoreRows: Bool) throws {
+        do {
+            try definition.attempt.checkWarnings(hasMoreRows: hasMoreRows)
+        } catch let failure as JobFailure {
+            throw failure.stating(written: committed.tally.written)
+        }
     }
 
     // MARK: Finding rows
@@ -190,6 +200,7 @@ final class SyncRun {
                 reconciler.room = definition.maxQuarantined - entries.count
                 page = try pass.page(after: last, size: size, for: reconciler)
                 outcome = try reconciler.reconcile(page.rows)
+                try checkWarnings(batch.progress, hasMoreRows: true)
                 // More may have been deleted since they were counted.
                 let total = deleted + outcome.tally.deleted
                 if total > allowed { allowed = try deleteLimit(of: pass.table, for: total, areGone: true) }

@@ -41,6 +41,7 @@ struct ColumnPairing {
         }
         let key = try Self.targetKey(definition, target, sourceKey, pairs, computed)
         let (targetKey, filled) = (key.map(\.column), computed.map(\.column))
+        for (column, expression) in computed { expression.isKey = sync.deletes && targetKey.contains(column) }
         pairs.removeAll { targetKey.contains($0.target) || filled.contains($0.target) }
         let follows = try definition.follows.map { try Parent.Reference($0, in: source) }
         let expressions = computed.map(\.expression) + [filter].compactMap { $0 }

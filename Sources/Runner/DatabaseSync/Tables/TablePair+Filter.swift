@@ -41,8 +41,11 @@ extension TablePair {
             return sync.zeroDatesAsNull && column.isZeroDate(value) ? .null : value
         }
         switch try expression.value(for: inputs) {
-        case .boolean(let flag): return flag
-        case .null: return false
+        case .boolean(true): return true
+        case .boolean(false), .null:
+            // The row would be deleted from the target.
+            try expression.checkHiddenError()
+            return false
         // Otherwise every row would leave the target.
         default: throw JobFailure.invalid("'where' must be true or false. Correct \(quoted(expression.source))")
         }

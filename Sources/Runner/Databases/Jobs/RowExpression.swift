@@ -8,6 +8,8 @@ package final class RowExpression {
     package let source: String
     /// The columns that it reads.
     package let inputs: [ColumnDescription]
+    /// Whether its value is a key by which rows are deleted, so that it must not come from an error.
+    package var isKey = false
     private let rules: RowRules
     private let row = Row()
     private let attempt: Attempt
@@ -25,9 +27,15 @@ package final class RowExpression {
         let arguments = try JobArguments(JSONValue(members: ["map": .string(text)]), path: "with")
         rules = try RowRules(arguments, zones: context.zones)
         try rules.addFunctions(context)
+        rules.warn(in: attempt, countsRows: false)
         let forms = inputs.map { ($0.name, $0.storedForm) }
         rules.view = DatabaseView(forms, table.columns.first?.zone ?? .utc, dialect, isDeclaredFirst: true)
         row.layout = Layout(inputs.map(\.name))
+    }
+
+    /// Throws if the last value came from an error, such as a comparison of different types inside `if`.
+    package func checkHiddenError() throws {
+        if let error = rules.hiddenError { throw DatabaseError(.data, "\(quoted(source)) has failed: \(error)") }
     }
 
     /// - Parameter values: one for each of `inputs`.
@@ -37,6 +45,7 @@ package final class RowExpression {
         for value in values { row.add(value) }
         do {
             let result = try rules.apply(to: row, index: 1) { attempt.noteOnce("In \(quoted(source)): \($0)") }
+            if isKey { try checkHiddenError() }
             guard let result, !result.layout.isObject else {
                 return .json(String(decoding: (result?.json ?? .null).serialized(), as: UTF8.self))
             }

@@ -53,6 +53,7 @@ package final class TableLoad {
     private let replacement: ChildReplacement?
     private var replacing: ChildReplacement?
     private var childless = 0
+    private var commitsBatches = false
 
     /// After `run`.
     package var mergedCount: Int { Int(target.progress.objectValue?["merged"]?.int64Value ?? 0) }
@@ -75,8 +76,9 @@ package final class TableLoad {
         (self.target, self.table, self.key, attempt) = (target, table, key, context.attempt)
         (dialect, zone) = (target.session.dialect, target.session.zone)
         batchSize = try to.integer("batchSize") ?? Self.defaultBatchSize
-        // Without a key, rows that have been committed cannot be written again if the source changes.
-        isAtomic = to["atomic"]?.boolValue ?? (key.isEmpty || to["replace"] != nil)
+        // Without a key, rows that have been committed cannot be written again if the source changes. In a strict
+        // load, the last row may still give a warning.
+        isAtomic = to["atomic"]?.boolValue ?? (key.isEmpty || to["replace"] != nil || context.attempt.isStrict)
         replacement = try to.texts("replace").map { try ChildReplacement($0, of: table) }
         guard isAtomic || replacement == nil else {
             throw JobFailure.invalid("'with.to.replace' needs one transaction for all rows. Remove 'atomic'")
@@ -116,9 +118,14 @@ package final class TableLoad {
                 return progress
             }
         } else {
-            let current = try resumed(open()) ?? restarted(open)
-            try load(current) { isLast, write in try target.commit(isLast: isLast, write) }
-            flow = current
+            commitsBatches = true
+            do {
+                let current = try resumed(open()) ?? restarted(open)
+                try load(current) { isLast, write in try target.commit(isLast: isLast, write) }
+                flow = current
+            } catch let failure as JobFailure {
+                throw failure.stating(written: RowFlow.Position(target.progress).written)
+            }
         }
         if mergedCount > 0 {
             attempt.note("\(mergedCount) rows were merged into others whose keys the table takes for the same.")
@@ -206,6 +213,7 @@ package final class TableLoad {
                 batch.runs[last].origins.append((flow.source.position, flow.input.line, input))
             }
         }
+        if commitsBatches { try attempt.checkWarnings(hasMoreRows: true) }
         for (index, run) in batch.runs.enumerated() {
             batch.runs[index].prepared = try? run.writer.prepare(run.rows, in: dialect)
         }

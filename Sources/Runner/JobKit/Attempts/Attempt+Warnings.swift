@@ -57,6 +57,9 @@ extension Attempt {
 
     package var isStrict: Bool { warningPolicy.isStrict }
 
+    /// Whether such a warning fails the job.
+    package func stops(at name: WarningName) -> Bool { isStrict && !accepts(name) }
+
     /// Reports that data may be missing or wrong. The cluster and `thalweg bundle run` find the line by its start.
     /// A strict job fails at its next `checkWarnings`: before it publishes a file, and at its end.
     package func warn(_ text: String, as name: WarningName = .other) {
@@ -91,7 +94,7 @@ extension Attempt {
     /// - Parameter hasMoreRows: true before a batch that may not be the last.
     /// - Throws: `WARNING` if the job is strict, and has a warning that it does not accept.
     package func checkWarnings(hasMoreRows: Bool = false) throws {
-        giveCounted { !hasMoreRows || isStrict && $0.isCertain && !accepts($0.name) }
+        giveCounted { !hasMoreRows || $0.isCertain && stops(at: $0.name) }
         guard isStrict, case let all = unaccepted, let first = all.first else { return }
         let others = all.count > 1 ? " The log has \(all.count - 1) more." : ""
         let text = first.text + (first.text.hasSuffix(".") ? "" : ".")

@@ -36,6 +36,7 @@ extension FileJob {
             for name in rows.missingColumns(of: rules.schema) {
                 attempt.warn("There is no column for \(quoted(name)).", as: .missingField)
             }
+            rules.warn(in: attempt)
             let found = try pages(stamp: file.stamp) {
                 if rows.position % 8_192 == 8_191 { attempt.progress(rows.progress) }
                 return try next(rows)

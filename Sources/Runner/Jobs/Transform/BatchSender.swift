@@ -46,6 +46,15 @@ struct BatchSender {
     ///
     /// - Parameter open: starts the flow from its first row. No earlier flow is left when it is called.
     func run(from checkpoint: JSONValue, _ open: () throws -> RowFlow) throws -> RowFlow {
+        var written = RowFlow.Position(checkpoint).written
+        do {
+            return try send(from: checkpoint, open, written: &written)
+        } catch let failure as JobFailure {
+            throw failure.stating(written: written)
+        }
+    }
+
+    private func send(from checkpoint: JSONValue, _ open: () throws -> RowFlow, written: inout Int) throws -> RowFlow {
         let (attempt, cluster) = (context.attempt, try context.cluster)
         let job = try attempt.wait { [request, context] in try await HTTPJob(request, context) }
         let flow = try resumed(at: checkpoint, open) ?? restarted(open)
@@ -61,6 +70,7 @@ struct BatchSender {
         }
         defer { save() }
         while case let first = flow.position.read + 1, let batch = try nextBatch(of: flow) {
+            try attempt.checkWarnings(hasMoreRows: true)
             // If the source has changed, the server must not take other rows for a batch that it has seen.
             let key = "\(attempt.idempotencyKey)/\(first)-\(String(flow.takeBatchChecksum(), radix: 16))"
             let answer = try attempt.wait { [body = batch.body, needsBody = refusals != nil] in
@@ -73,19 +83,26 @@ struct BatchSender {
                 unjudged += 1
                 if unjudged == 1 { noteUnjudged(answer, rows: first...flow.position.read) }
             }
+            written = flow.position.written
+            // A strict job sends no further batch.
+            if unjudged > 0, attempt.stops(at: .multiStatus) { try warn(unjudged: unjudged) }
             guard maySave else { continue }
             var progress = flow.position.json
             if unjudged > 0 { progress.set("unjudged", .int(unjudged)) }
             unsaved = .object(progress)
             if Attempt.now - savedAt >= Self.checkpointInterval { save() }
         }
-        guard unjudged > 0 else { return flow }
-        attempt.warn(
+        if unjudged > 0 { try warn(unjudged: unjudged) }
+        return flow
+    }
+
+    private func warn(unjudged: Int64) throws {
+        context.attempt.warn(
             "\(unjudged) of the responses had the status 207, so the server may have refused rows that count as "
                 + "written. Set 'to.refused' to find them.",
             as: .multiStatus
         )
-        return flow
+        try context.attempt.checkWarnings(hasMoreRows: true)
     }
 
     private func refuse(_ reasons: [Int: String], of batch: Batch, in flow: RowFlow) throws {

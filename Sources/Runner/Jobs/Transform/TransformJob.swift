@@ -101,6 +101,8 @@ struct TransformJob {
     }
 
     private func openFlow() throws -> RowFlow {
+        // An earlier flow of this attempt has counted the same rows.
+        attempt.forgetCount()
         let skips = try with.word("onError") == "skip"
         guard skips || with["rejects"] == nil else { throw JobFailure.invalid("'with.rejects' needs onError: skip") }
         let errorLimit = skips ? try with.integer("maxErrors") ?? .max : 0
@@ -147,12 +149,16 @@ struct TransformJob {
     private func evaluate() throws -> JSONValue {
         let nothing = Row()
         nothing.set(.null)
+        rules.warn(in: attempt, countsRows: false)
+        let result: JSONValue
         do {
-            return try rules.apply(to: nothing, index: 1) { attempt.note($0) }?.json ?? .null
+            result = try rules.apply(to: nothing, index: 1) { attempt.note($0) }?.json ?? .null
         } catch {
             try rules.checkFunctions()
             throw JobFailure(error.code, error.text, isFinal: true)
         }
+        try attempt.checkWarnings()
+        return result
     }
 
     /// - Parameter owner: the job's arguments, or those of a lookup.

@@ -58,6 +58,7 @@ package final class Lookup {
     private let onMissing: OnMissing
     private let onSeveral: OnSeveral
     private let store: any KeyedStore
+    private let spellings: KeySpellings
     /// For its own rows, and for those that are looked up.
     private let keys: (own: LookupKey, wanted: LookupKey)
     /// Of all its rows together.
@@ -67,6 +68,8 @@ package final class Lookup {
     private let match = Row()
     private var matches: [Row] = []
     private var isCurrent = false
+    /// Whether no part of the current row's key is empty.
+    private var isComplete = false
     private var converted: FEELValue?
     private var failure: (any Error)?
     private var firstMissing: String?
@@ -81,6 +84,7 @@ package final class Lookup {
         }
         self.name = name
         self.store = store
+        spellings = KeySpellings(store)
         keys = (LookupKey(names), LookupKey(names))
         expression = try with.expression("match")
         onMissing = OnMissing(rawValue: try with.word("onMissing")) ?? .reject
@@ -109,7 +113,10 @@ package final class Lookup {
             try store.add(UnsafeRawBufferPointer(record.all), key: keys.own.bytes)
         }
         while try flow.next(add) {}
-        if layout == nil { columns = flow.columns(ofSource: known) }
+        if layout == nil {
+            try flow.warnIfEmpty()
+            columns = flow.columns(ofSource: known)
+        }
         if !columns.isEmpty { try keys.own.check(among: columns) }
         match.layout = Layout(columns)
         checksum = Int(sum.value)
@@ -143,7 +150,7 @@ package final class Lookup {
     /// - Returns: false if the row is to be left out.
     func find(_ row: Row, seenAs view: (any ColumnView)?, computed: FEELValue?) throws(RowFault) -> Bool {
         let key = keys.wanted
-        let isComplete =
+        isComplete =
             if let computed { try key.set(from: computed) } else {
                 try key.set(from: row, seenAs: view, mayLack: false)
             }
@@ -187,6 +194,20 @@ package final class Lookup {
             throw RowFault("\(error)")
         }
         return count
+    }
+
+    /// Warns if the current row has no match only because of how its key is spelled.
+    func checkSpelling(row: Int, _ attempt: Attempt) throws {
+        guard isMissing, isComplete, let similar = try spellings.similar(to: keys.wanted.bytes) else { return }
+        attempt.count(
+            RowWarning(
+                .keySpelling,
+                "Keys have no match in \(quoted(name)) only because of blanks, case or zeros",
+                row: row,
+                example: "\(keys.wanted.text), but the lookup has \(similar)",
+                advice: "Set trim: true, give both keys the same type in 'schema', or convert the key in 'match'"
+            )
+        )
     }
 
     /// After a `RowFault`: throws if it was not the row's fault.

@@ -4,6 +4,9 @@ import JobKit
 /// The key of a row, as bytes that are equal if its values are. Values are compared as texts, because a file has only
 /// texts where a table has numbers and dates.
 final class LookupKey {
+    /// Between its parts. UTF-8 never has this byte.
+    static let separator: UInt8 = 0xFF
+
     private let names: [String]
     private let store = ByteStore()
     /// The values of the current key.
@@ -74,8 +77,7 @@ final class LookupKey {
                 throw RowFault("The key \(quoted(names[index])) must be one value, not \(quoted(text.text))")
             }
             guard !text.isEmpty else { return false }
-            // UTF-8 never has this byte.
-            if index > 0 { store.append(0xFF) }
+            if index > 0 { store.append(Self.separator) }
             if kind == .number, !text.allSatisfy(\.isDigit) { appendPlain(text) } else { store.append(text) }
         }
         return true

@@ -107,6 +107,7 @@ package final class RowRules {
     /// The cell of each checked field.
     private var checkedCells: [Int] = []
     private let functions = AddedFunctions()
+    private(set) var doubts: RowDoubts?
     private let typed = Row()
     private let mapped = Row()
 
@@ -125,6 +126,18 @@ package final class RowRules {
     }
 
     package var lookups: [Lookup] { scope.lookups }
+
+    /// An error that an expression has turned into a value for the last row, as `if` does.
+    package var hiddenError: String? { doubts?.error }
+
+    /// From now on, expressions that do not fit the rows give warnings.
+    ///
+    /// - Parameter countsRows: false if rows have no numbers, or are evaluated repeatedly.
+    package func warn(in attempt: Attempt, countsRows: Bool = true) {
+        doubts = RowDoubts(attempt)
+        doubts?.countsRows = countsRows
+        environment.findsDoubts = true
+    }
 
     /// - Parameter lookup: has its rows.
     package func add(_ lookup: Lookup) throws {
@@ -172,6 +185,7 @@ package final class RowRules {
     package func apply(to input: Row, index: Int, _ warn: (String) -> Void) throws(RowFault) -> Row? {
         for lookup in lookups { lookup.reset() }
         if isFlat { furtherRows = [] }
+        doubts?.beginRow()
         guard let row = try shape(input, index: index, warn) else { return nil }
         guard let type, !isFlat else { return row }
         return try type.check(row)
@@ -258,7 +272,9 @@ package final class RowRules {
         _ warn: (String) -> Void
     ) throws(RowFault) -> FEELValue {
         func mistakes(_ result: FEELResult) -> Int {
-            result.errorCount + (isCondition && (try? expression.holds(result.value)) == nil ? 1 : 0)
+            // A search in a list of another type is no error.
+            let errors = max(result.errorCount, result.doubts.count { $0.kind == .typeMismatch })
+            return errors + (isCondition && (try? expression.holds(result.value)) == nil ? 1 : 0)
         }
         var result = try expression.result(onRow: scope, environment)
         if mistakes(result) > 0, ([view] + lookups.map(\.view)).contains(where: { $0?.hasSecondReading == true }) {
@@ -267,6 +283,8 @@ package final class RowRules {
             let second = try expression.result(onRow: scope, environment)
             if mistakes(second) < mistakes(result) { result = second }
         }
-        return try result.rowValue(warn)
+        let value = try result.rowValue(warn)
+        doubts?.add(result, of: expression, row: scope.index)
+        return value
     }
 }

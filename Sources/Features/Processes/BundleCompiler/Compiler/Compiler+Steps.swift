@@ -47,6 +47,9 @@ extension Compiler {
         }
         let step = Step(node: node, id: self.elementID(of: node, action: actions[0].name), action: actions[0].name)
         self.steps[step.id] = node
+        let outerPolicy = self.warningPlan.policy
+        defer { self.warningPlan.policy = outerPolicy }
+        self.warningPlan.enter(step)
         guard let test = node["if"] else {
             if let other = node["else"] {
                 self.findings.add(.bundleFlow, at: other, "'else' needs an 'if'.", advice: "Add it.")

@@ -120,6 +120,7 @@ extension Compiler {
             headers.append(("timeout", timeout))
         }
         if kind == "transform", let zone = self.zone { headers.append(("timeZone", zone.name)) }
+        headers += self.warningPlan.policy.headers
         var task = Figure("serviceTask", .activity, id: step.id, name: step.title ?? kind)
         // The runner keeps to the time-out itself, and its lease is much shorter.
         let suffix = label.map { "@" + $0 } ?? ""

@@ -19,6 +19,7 @@ struct Compiler {
     var bundleName = ""
     var defaults: YAMLNode?
     var zone: BundleZone?
+    var warningPlan = WarningPlan()
     /// The errors and messages that events refer to.
     var roots: [XMLElement] = []
     var errorIDs: Set<String> = []
@@ -61,11 +62,13 @@ struct Compiler {
         self.bundleName = root["name"]?.scalar ?? ""
         self.defaults = root["defaults"]
         self.readZone(root["timeZone"])
+        self.warningPlan = WarningPlan(root)
         var extensions = self.inputs(root["inputs"], of: &bundle)
         let content = self.process(root)
         self.reportUnknownNames()
         guard self.findings.error == nil else { return bundle }
         if self.hasUndo { extensions.append(XMLElement("thalweg:undoInterrupted")) }
+        if let warnings = self.warningPlan.element { extensions.append(warnings) }
         extensions.append(XMLElement(Self.sourceTag, text: String(decoding: file, as: UTF8.self)))
         let process = XMLElement(
             "process",

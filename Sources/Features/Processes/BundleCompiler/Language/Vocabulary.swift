@@ -54,6 +54,7 @@ struct Vocabulary: Sendable {
         Field("title", .text, "What people see instead of the name."),
         Field("description", .text, "What it is for."),
         Field("timeZone", .text, "The zone of today() and now(), and of formatted times, like Europe/Berlin."),
+        Field("strict", .boolean, "Whether each warning of a run is a failure. Default: false."), Self.accept,
         Field("inputs", .map(keys: .variable, Self.input), "What a run is started with."),
         Field("defaults", .object([Self.retry, Self.timeout]), "For each job that does not say it itself."),
         Field("steps", .steps, "What is done, in order.").required,
@@ -65,7 +66,7 @@ struct Vocabulary: Sendable {
         Field("id", .pattern(.variable), "The name under which later steps find the result."),
         Field("title", .text, "What people see instead of the id."),
         Field("if", .text, "A FEEL condition. The step is left out unless it holds."),
-        Field("else", .steps, "What is done instead if the condition does not hold."),
+        Field("else", .steps, "What is done instead if the condition does not hold."), Self.accept,
     ]
 
     private static func action(_ job: JobDeclaration) -> Action { Self.action(ofJob: job.field) }
@@ -162,6 +163,12 @@ struct Vocabulary: Sendable {
         Self.timeout, Self.onError, Self.finally,
         Field("undo", .steps, "What takes this step back if something fails after it."),
     ]
+
+    private static let accept = Field(
+        "accept",
+        .list(.words(WarningName.allCases.map(\.rawValue))),
+        "The warnings that are expected here, and in the steps inside."
+    )
 
     private static let timeout = Field("timeout", .duration, "For a job: of one attempt. For all else: in all.")
     private static let finally = Field("finally", .steps, "What is done afterwards, also after an error.")

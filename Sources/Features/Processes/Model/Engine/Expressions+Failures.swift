@@ -26,7 +26,7 @@ extension Expressions {
             let separator = path.isEmpty || path.hasPrefix("[") || target.isEmpty ? "" : "."
             record.place = isArguments ? path : target.joined(separator: ".") + separator + path
             record.expression = isArguments ? "" : failure.source[...].trimmingSpaces()
-            try note(record, failure)
+            try note(record, reason: failure.reason, source: failure.source)
         }
         return value
     }
@@ -36,7 +36,7 @@ extension Expressions {
         guard let failure = lastFailures.first(where: { $0.kind == .error }) else { return }
         var record = FailedExpressionRecord(processInstanceKey: active.instance.key, elementID: active.element.id)
         record.expression = failure.source[...].trimmingSpaces()
-        try note(record, failure)
+        try note(record, reason: failure.reason, source: failure.source)
     }
 
     /// - Parameter element: nil for an evaluation that a client asks for.
@@ -44,10 +44,15 @@ extension Expressions {
         guard !failures.isEmpty else { return }
         let model = try element.map { try instance($0.processInstanceKey).process.model }
         for failure in failures where model.map({ Self.isWorthNoting(failure, in: $0) }) ?? true {
+            if let model, let element, model.isBundle {
+                let rules = WarningRules(at: element.elementID, in: model)
+                if rules.accepts(.failedExpression) { continue }
+                try rules.enforce(.failedExpression, "In the decision '\(failure.owner ?? "")': \(failure.reason)")
+            }
             var record = FailedExpressionRecord(decisionID: failure.owner, place: failure.part ?? "")
             record.processInstanceKey = element?.processInstanceKey ?? Key(0)
             record.elementID = element?.elementID ?? ""
-            try note(record, failure)
+            try note(record, reason: failure.reason, source: failure.source)
         }
     }
 
@@ -56,16 +61,18 @@ extension Expressions {
         failure.kind == .error || !model.isBundle
     }
 
-    private func note(_ subject: FailedExpressionRecord, _ failure: FEELFailure) throws {
+    func note(_ subject: FailedExpressionRecord, reason: String, source: String) throws {
         var record = subject
-        record.reason = failure.reason
+        record.reason = reason
         record.shorten()
         record.time = now
-        environment.onFailedExpression?(record, failure.source)
+        environment.onFailedExpression?(record, source)
         guard transaction.featureLevel >= ExpressionFailed.since, record.processInstanceKey != Key(0) else { return }
         guard try record.isNew(in: state) else { return }
         record.key = newKey()
         try emit(ExpressionFailed(record))
+        let owner = try instance(record.processInstanceKey)
+        if owner.process.model.isBundle { try remoteStarts.reportWarning(at: record.elementID, in: owner.record) }
     }
 
     /// Keeps a bundle's job from running without an argument that it needs.

@@ -57,7 +57,9 @@ final class VariableLookup: FEELScope {
 }
 
 /// Evaluates FEEL expressions as an element instance sees them, and counts their cost.
-struct Expressions: EnginePart, EmitsEvents, UsesTransaction, UsesOutputCollections, UsesVariables {
+struct Expressions: EnginePart, EmitsEvents, UsesTransaction, UsesOutputCollections, UsesRemoteStarts,
+    UsesVariables
+{
     let core: Core<Self>
 
     struct Memory {
@@ -89,12 +91,13 @@ struct Expressions: EnginePart, EmitsEvents, UsesTransaction, UsesOutputCollecti
             )
             let result: FEELResult
             do {
-                result = try run(parsed, lookup)
+                result = try run(parsed, lookup, findsDoubts: transaction.featureLevel >= 5 && active.model.isBundle)
             } catch {
                 throw StepFailure(type: .extractValue, message: "The expression '\(source)' was stopped: \(error)")
             }
             if let failure = lookup.failure { throw failure }
-            memory.expressions.lastEvaluation = (source, result.warnings, result.failures)
+            let failures = try judge(result, of: source, at: active)
+            memory.expressions.lastEvaluation = (source, result.warnings, failures)
             return result.value
         }
     }
@@ -211,9 +214,11 @@ struct Expressions: EnginePart, EmitsEvents, UsesTransaction, UsesOutputCollecti
     }
 
     /// Evaluates, and counts the steps that it takes; one that a limit stops has taken all there are.
-    func run(_ expression: FEELExpression, _ scope: some FEELScope) throws -> FEELResult {
+    func run(_ expression: FEELExpression, _ scope: some FEELScope, findsDoubts: Bool = false) throws -> FEELResult {
+        var settings = expressionEnvironment(expression.usesRandomness)
+        settings.findsDoubts = findsDoubts
         do {
-            let result = try expression.evaluate(scope, environment: expressionEnvironment(expression.usesRandomness))
+            let result = try expression.evaluate(scope, environment: settings)
             charge(expressionSteps: result.steps)
             return result
         } catch {

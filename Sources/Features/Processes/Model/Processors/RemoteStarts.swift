@@ -22,6 +22,12 @@ extension Engine {
         return try execution.remoteStarts.send(start)
     }
 
+    /// Tells the schedule of a run, if it has one, that a job has given a warning.
+    package static func reportWarning(at elementID: String, in instance: Key, _ transaction: Transaction) throws {
+        guard let record = try transaction.state.processInstance(instance) else { return }
+        try Execution(transaction).remoteStarts.reportWarning(at: elementID, in: record)
+    }
+
     /// Publishes the message of a run, in the slot of its correlation key.
     ///
     /// - Returns: whether it was sent to another group. The observer then gets a report on it.
@@ -215,11 +221,19 @@ struct RemoteStarts: EnginePart, EmitsEvents, UsesTransaction, UsesInstances, Us
 
     /// Notifies the observer that an instance waits for a person, a message or a time.
     func reportWait(in instance: ProcessInstanceRecord) throws {
-        guard transaction.featureLevel >= 5 else { return }
+        if try isInReportedRun(instance) { try report(.waits(instance: instance.rootInstanceKey)) }
+    }
+
+    /// Notifies the observer that a job or an expression has given a warning.
+    func reportWarning(at elementID: String, in instance: ProcessInstanceRecord) throws {
+        guard try isInReportedRun(instance) else { return }
+        try report(.warned(instance: instance.rootInstanceKey, elementID: elementID))
+    }
+
+    private func isInReportedRun(_ instance: ProcessInstanceRecord) throws -> Bool {
+        guard transaction.featureLevel >= 5 else { return false }
         let rootKey = instance.rootInstanceKey
-        guard let root = try rootKey == instance.key ? instance : state.processInstance(rootKey), isReported(root)
-        else { return }
-        try report(.waits(instance: rootKey))
+        return try (rootKey == instance.key ? instance : state.processInstance(rootKey)).map(isReported) ?? false
     }
 
     /// Reports once on each run that this command has raised or resolved incidents in.

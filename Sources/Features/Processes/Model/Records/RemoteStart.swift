@@ -68,6 +68,8 @@ package enum RunReport: Hashable, Sendable {
     case waits(instance: Key)
     /// In place of `started`, for a run that publishes a message. Since feature level 5.
     case published(run: Key)
+    /// A job or an expression has given a warning. Since feature level 5.
+    case warned(instance: Key, elementID: String)
 }
 
 extension RunReport: BinaryCodable {
@@ -92,6 +94,9 @@ extension RunReport: BinaryCodable {
             writer.write(reason)
         case .waits(let instance): writer.writeStep(5, instance)
         case .published(let run): writer.writeStep(6, run)
+        case .warned(let instance, let elementID):
+            writer.writeStep(7, instance)
+            writer.write(elementID)
         }
     }
 
@@ -105,6 +110,7 @@ extension RunReport: BinaryCodable {
         case 4: self = .failed(instance: key, reason: try reader.string())
         case 5: self = .waits(instance: key)
         case 6: self = .published(run: key)
+        case 7: self = .warned(instance: key, elementID: try reader.string())
         default: throw DecodingFailure("Unknown kind of report on a run: \(kind)")
         }
     }

@@ -77,12 +77,14 @@ extension RunRecord: Record {
     static let ofInstance = Index("schedule_run_instance", ["processInstanceKey"], where: .equals("state", 1))
     /// For the alarm.
     static let lost = Index("schedule_run_lost", ["endDate"], where: .isOneOf("state", [4, 6]))
+    /// For the alarm about warnings.
+    static let explained = Index("schedule_run_reason", ["state"], where: .isPresent("reason"))
 
     package static let table = Table(
         number: 152,
         name: "schedule_run",
         key: ["runKey"],
-        indexes: [identified, named, queued, running, over, ofInstance, lost]
+        indexes: [identified, named, queued, running, over, ofInstance, lost, explained]
     )
     package static let blank = RunRecord()
     package var id: Key { key }

@@ -77,6 +77,25 @@ package struct RunPlaceFreed: EventKind, FieldCoded {
     }
 }
 
+/// The instance of a run has given its first warning.
+package struct RunWarned: EventKind, FieldCoded {
+    package static let number: UInt64 = 1_590
+    package static let since: FeatureLevel = 5
+    package static let blank = Self()
+
+    var key = Key(0)
+    var reason = ""
+
+    package mutating func fields<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {
+        try visitor.field("runKey", &key)
+        try visitor.field("reason", &reason)
+    }
+
+    package func apply(to state: any GroupState) throws {
+        try state.rows(RunRecord.self).update(key) { $0.reason = reason }
+    }
+}
+
 /// The message of a run has expired, and no instance has taken it. It is only counted.
 package struct RunMessageExpired: EventKind, FieldCoded {
     package static let number: UInt64 = 1_515
