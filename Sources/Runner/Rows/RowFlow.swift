@@ -110,10 +110,8 @@ package final class RowFlow {
                 warnings += 1
                 if warnings <= Self.notedLimit { attempt.note("row \(number): \(warning)") }
             }
-            if rules.lookups.contains(where: { $0.isMissing }) {
-                unmatched += 1
-                for lookup in rules.lookups { try lookup.checkSpelling(row: number, attempt) }
-            }
+            if rules.lookups.contains(where: { $0.isMissing }) { unmatched += 1 }
+            for lookup in rules.lookups { try lookup.checkSpelling(row: number, attempt) }
             guard let row else { return true }
             try take(row)
             written += 1

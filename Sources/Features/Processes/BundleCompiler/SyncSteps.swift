@@ -33,13 +33,17 @@ package struct SyncSteps: Sendable {
         step.set("id", .string("thalweg_sync"))
         step.set("timeout", .string("24h"))
         step.set("sync", .object(arguments))
-        if let runner = original.objectValue?["runner"] { step.set("runner", runner) }
+        for key in ["runner", "accept"] { if let value = original.objectValue?[key] { step.set(key, value) } }
         var single = JSONObject()
         let name = self.document.objectValue?["name"]?.stringValue ?? ""
         single.set("name", .string(Self.namePrefix + name.prefix(100)))
         let isComputed = ["\"=", "${{"].contains { written.firstRange(of: Array($0.utf8)) != nil }
         if isComputed, let inputs = self.document.objectValue?["inputs"] { single.set("inputs", inputs) }
-        if let zone = self.document.objectValue?["timeZone"] { single.set("timeZone", zone) }
+        // A warning must not keep an operator from inspecting a sync.
+        let writes = ["run", "retry", "repair"].contains(arguments["action"]?.stringValue ?? "run")
+        for key in ["timeZone", "accept"] + (writes ? ["strict"] : []) {
+            if let value = self.document.objectValue?[key] { single.set(key, value) }
+        }
         single.set("steps", .array([.object(step)]))
         single.set("outputs", JSONValue(members: ["result": .string("=thalweg_sync")]))
         return .object(single)

@@ -87,7 +87,8 @@ extension TransformJob: BuiltInJob {
             JobArgument(
                 "atomic",
                 .boolean,
-                "With `table`: whether all rows are committed together. Unless given, they are if there is no `key`."
+                "With `table`: whether all rows are committed together. Unless given, they are "
+                    + "if there is no `key`, or in a strict bundle."
             ),
             JobArgument(
                 "batchSize",

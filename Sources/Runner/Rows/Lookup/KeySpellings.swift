@@ -12,23 +12,22 @@ final class KeySpellings {
 
     init(_ store: any KeyedStore) { self.store = store }
 
-    /// - Parameter key: has no match.
-    /// - Returns: a key that was probably meant, for a message.
+    /// - Returns: another spelling of the key that the lookup has, for a message.
     func similar(to key: UnsafeRawBufferPointer) throws -> String? {
         if hasVariants == nil { try addPlainForms() }
         let plain = Self.plain(key)
         var found: [UInt8]?
         if !plain.elementsEqual(key), try first(under: plain) != nil { found = plain }
-        if found == nil, hasVariants == true { found = try first(under: [Self.mark] + plain) }
+        if found == nil, hasVariants == true { found = try first(under: [Self.mark] + plain, except: Array(key)) }
         return found.map { listed(Self.parts(of: $0).map { String(decoding: $0, as: UTF8.self) }) }
     }
 
-    private func first(under key: [UInt8]) throws -> [UInt8]? {
+    private func first(under key: [UInt8], except unwanted: [UInt8]? = nil) throws -> [UInt8]? {
         var found: [UInt8]?
         try key.withUnsafeBytes { key in
             try store.find(key) { record in
-                found = Array(record)
-                return false
+                if Array(record) != unwanted { found = Array(record) }
+                return found == nil
             }
         }
         return found

@@ -70,6 +70,8 @@ package final class Lookup {
     private var isCurrent = false
     /// Whether no part of the current row's key is empty.
     private var isComplete = false
+    /// Then a list of matches may be incomplete.
+    private var hasPaddedKeys = false
     private var converted: FEELValue?
     private var failure: (any Error)?
     private var firstMissing: String?
@@ -107,6 +109,7 @@ package final class Lookup {
                 cells = columns.map { row.layout.names.firstIndex(of: $0) }
             }
             guard try keys.own.set(from: row, seenAs: view, mayLack: true) else { return }
+            if onSeveral == .list, keys.own.isPadded { hasPaddedKeys = true }
             record.count = 0
             for cell in cells { record.append(cell: cell.map { (row.cells[$0].kind, row[$0]) }) }
             sum.add(UnsafeRawBufferPointer(record.all))
@@ -196,13 +199,15 @@ package final class Lookup {
         return count
     }
 
-    /// Warns if the current row has no match only because of how its key is spelled.
+    /// Warns if the current row misses a match only because of how the keys are spelled.
     func checkSpelling(row: Int, _ attempt: Attempt) throws {
-        guard isMissing, isComplete, let similar = try spellings.similar(to: keys.wanted.bytes) else { return }
+        guard isMissing || hasPaddedKeys && isCurrent, isComplete,
+            let similar = try spellings.similar(to: keys.wanted.bytes)
+        else { return }
         attempt.count(
             RowWarning(
                 .keySpelling,
-                "Keys have no match in \(quoted(name)) only because of blanks, case or zeros",
+                "Keys miss rows of \(quoted(name)) only because of blanks, case or zeros",
                 row: row,
                 example: "\(keys.wanted.text), but the lookup has \(similar)",
                 advice: "Set trim: true, give both keys the same type in 'schema', or convert the key in 'match'"

@@ -17,6 +17,8 @@ final class LookupKey {
 
     var bytes: UnsafeRawBufferPointer { UnsafeRawBufferPointer(store.all) }
 
+    var isPadded: Bool { parts.cells.indices.contains { parts[$0].first == .space || parts[$0].last == .space } }
+
     /// For messages.
     var text: String { parts.isBlank ? "an empty key" : "the key \(listed(parts.texts))" }
 

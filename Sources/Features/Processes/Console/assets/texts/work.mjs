@@ -129,8 +129,8 @@ export const workTexts = {
     'process.unknown-advice': ['It may have been deleted.', 'Vielleicht wurde er gelöscht.'],
     'expression.title': ['Failed expressions', 'Fehlgeschlagene Ausdrücke'],
     'expression.text': [
-        'These expressions gave null, and the instance went on.',
-        'Diese Ausdrücke ergaben null, und die Instanz lief weiter.',
+        'These expressions gave null or did not fit their data, and the instance went on.',
+        'Diese Ausdrücke ergaben null oder passten nicht zu ihren Daten, und die Instanz lief weiter.',
     ],
     'expression.element': ['Element', 'Element'],
     'expression.place': ['Where', 'Wo'],
