@@ -1105,7 +1105,7 @@ let targets: [Target] = [
             "BPMNModel", "BPMNParsing", "BuiltInJobs", "CommandParsing", "FEEL", "FEELChecking", "Forms", "JobKit",
             "JobSchema", "JSON", "ProcessEngine", "ProcessesCommands", "ProjectsCommands", "ProjectTesting", "Tiers",
         ],
-        exclude: ["survivors.txt"]
+        exclude: ["data", "data-survivors.txt", "survivors.txt"]
     ),
     .tests("Features/BundlesTests", uses: ["BPMNParsing", "BuiltInJobs", "Bundles", "FEEL", "JobKit", "JSON"]),
     .tests("Features/ChannelsTests", uses: ["Channels", "Health", "MailTransport", "OutboundHTTP"]),

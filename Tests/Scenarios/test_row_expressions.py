@@ -112,6 +112,36 @@ class RowExpressions(DatabaseCase):
         sync.change(where=None, map={"price": "string(number(price) * 2)"}).run()
         self.assertEqual(self.postgres.sql("select price from ware order by id"), [("20",), ("on request",), (None,)])
 
+    def strict(self, step):
+        """The message with which a strict bundle of this step stops."""
+        bundle = self.thalweg.root / "strict.bundle.yaml"
+        bundle.write_text(json.dumps({"name": "strict", "strict": True, "steps": [step]}))
+        run = self.thalweg.cli("bundle", "run", bundle, "--json", check=False)
+        return json.loads(run.stdout)["incidents"][0]["errorMessage"]
+
+    def test_a_strict_load_writes_nothing_or_says_what_it_has_written(self):
+        self.sqlite.sql("create table fee (id int primary key, fee int)")
+        rows = [{"id": n, "total": "60" if n == 5 else 60} for n in range(1, 9)]
+        load = {"from": {"rows": rows}, "map": "{id: id, fee: if total >= 50 then 0 else 5}"}
+        target = table(self.sqlite, "fee") | {"key": ["id"], "batchSize": 2}
+        self.assertRegex(self.strict({"transform": load | {"to": target}}), "^WARNING: .*row 5.*type-mismatch")
+        self.assertEqual(self.sqlite.sql("select count(*) from fee"), [("0",)])
+        self.assertIn("4 rows were written", self.strict({"transform": load | {"to": target | {"atomic": False}}}))
+        self.assertEqual(self.sqlite.sql("select count(*) from fee"), [("4",)])
+
+    def test_a_type_error_deletes_no_row_of_a_sync(self):
+        for database in (self.sqlite, self.postgres):
+            database.sql("create table lot (id int primary key, size text)")
+            insert(database, "lot", [(1, "10"), (2, "20")])
+        sync = Sync(self.thalweg, self.sqlite, self.postgres, "lot", maxDeletePercent=100)
+        for where in ["if size > 5 then true else false", "size in [10, 20]", "get or else(size > 5, false)"]:
+            self.assertEqual(sync.change(where=where).run()["quarantined"], 2, where)
+            self.assertEqual(self.postgres.sql("select count(*) from lot"), [("2",)], where)
+        ends = {"from": table(self.sqlite, "lot"), "to": table(self.postgres, "lot")}
+        step = {"sync": ends | {"name": "sized", "map": {"size": 'if size > 5 then "large" else "small"'}}}
+        self.assertRegex(self.strict(step), "^WARNING: .*No rows were written")
+        self.assertEqual(self.postgres.sql("select size from lot order by id"), [("10",), ("20",)])
+
     def test_conditions_select_the_rows_that_the_database_selects(self):
         dice = random.Random(SEED)
         start = datetime(2026, 3, 28, 20, tzinfo=UTC)

@@ -1,5 +1,6 @@
 name: bookings
 description: Checks a file of payments, and books them once that is approved.
+strict: true
 steps:
   - id: checked
     transform:

@@ -1,5 +1,6 @@
 name: sales-table
 description: Creates the sales that the nightly report reads.
+strict: true
 steps:
   - id: create
     sql:

@@ -43,13 +43,46 @@ struct MutantTests {
             }
         }
         print("Mutants:", counts.sorted { $0.key < $1.key }.map { "\($0.key) \($0.value)" }.joined(separator: ", "))
-        let list = try String(contentsOf: Self.here.appending(path: "survivors.txt"), encoding: .utf8)
-        let listed = Set(list.split(separator: "\n").filter { !$0.hasPrefix("#") }.map(String.init))
+        let listed = try Self.names(in: "survivors.txt")
         #expect(tried.count > 50)
         for name in survivors.subtracting(listed).sorted() { Issue.record("Not in survivors.txt: \(name)") }
         for name in listed.subtracting(survivors).sorted() where tried.contains(name) || !names.contains(name) {
             Issue.record("No longer a survivor: \(name)")
         }
+    }
+
+    @Test func `a strict bundle gives the right result or fails, whatever gap its data has`() async throws {
+        let files = [
+            "data": ["orders.json", "stock.csv", "payments.json"], "ftps": ["order.csv"], "mail": ["order.csv"],
+            "webdav": ["order.xml"],
+        ]
+        var survivors: Set<String> = []
+        var failures = 0
+        for (folder, paths) in files {
+            let copy = FileManager.default.temporaryDirectory.appending(path: "mutants-\(UUID())").path
+            let parent = folder == "data" ? Self.here.path : Self.examples
+            try FileManager.default.copyItem(atPath: "\(parent)/\(folder)", toPath: copy)
+            defer { try? FileManager.default.removeItem(atPath: copy) }
+            let example = try await Example(at: copy + "/")
+            #expect(example.complaints == [], "\(folder) with clean data")
+            for path in paths {
+                let text = try String(contentsOfFile: "\(copy)/\(path)", encoding: .utf8)
+                for mutant in try Mutant.all(ofData: text, named: "\(folder)/\(path)") {
+                    let fate = try await example.fate(ofData: mutant, at: path, restoring: text)
+                    if fate == .survives { survivors.insert(mutant.name) }
+                    if fate == .fails { failures += 1 }
+                }
+            }
+        }
+        let listed = try Self.names(in: "data-survivors.txt")
+        #expect(failures > 40)
+        for name in survivors.subtracting(listed).sorted() { Issue.record("Not in data-survivors.txt: \(name)") }
+        for name in listed.subtracting(survivors).sorted() { Issue.record("No longer a survivor: \(name)") }
+    }
+
+    private static func names(in file: String) throws -> Set<String> {
+        let list = try String(contentsOf: Self.here.appending(path: file), encoding: .utf8)
+        return Set(list.split(separator: "\n").filter { !$0.hasPrefix("#") }.map(String.init))
     }
 }
 
@@ -64,12 +97,18 @@ private struct Example {
         /// Incidents, failed expressions, refused commands and jobs that a runner would refuse.
         var failures: [String] = []
         var results: [String] = []
+        /// The expectations of tests that do not hold.
+        var unmet: [String] = []
     }
 
     /// The resources and the files with settings.
     let paths: [String]
     private let root: String
     private let original: Behaviour
+    private let project: Project
+    private let bench: TestBench
+
+    var complaints: [String] { self.original.failures + self.original.unmet }
 
     init(at root: String) async throws {
         let project = try Project(at: root)
@@ -80,7 +119,17 @@ private struct Example {
         let resources = try project.resources()
         let settings = try project.settings(EnvironmentOptions.parse([]))
         #expect(Project.warnings(of: resources, settings).map(\.text) == [], "An example has warnings")
-        self.original = try await Self.behaviour(of: project, resources, settings)
+        self.project = project
+        self.bench = try TestBench(resources.map(\.stored), variables: JSONObject())
+        self.original = try await Self.behaviour(of: project, resources, settings, on: self.bench)
+    }
+
+    func fate(ofData mutant: Mutant, at path: String, restoring text: String) async throws -> Fate {
+        try mutant.text.write(toFile: self.root + path, atomically: false, encoding: .utf8)
+        let settings = try self.project.settings(EnvironmentOptions.parse([]))
+        let behaviour = try await Self.behaviour(of: self.project, self.project.resources(), settings, on: self.bench)
+        try text.write(toFile: self.root + path, atomically: false, encoding: .utf8)
+        return self.fate(of: behaviour)
     }
 
     func fate(of mutant: Mutant, at path: String, restoring text: String) async throws -> Fate {
@@ -104,16 +153,24 @@ private struct Example {
         guard project.files.unused.allSatisfy({ !self.paths.contains($0) }),
             Project.warnings(of: resources, settings).isEmpty
         else { return .warned }
-        let behaviour = try await Self.behaviour(of: project, resources, settings)
+        let bench = try TestBench(resources.map(\.stored), variables: JSONObject())
+        return self.fate(of: try await Self.behaviour(of: project, resources, settings, on: bench))
+    }
+
+    private func fate(of behaviour: Behaviour) -> Fate {
         if !Set(behaviour.failures).isSubset(of: self.original.failures) { return .fails }
         return behaviour.results == self.original.results ? .same : .survives
     }
 
-    private static func behaviour(of project: Project, _ resources: [ProjectResource], _ settings: [Setting])
+    private static func behaviour(
+        of project: Project,
+        _ resources: [ProjectResource],
+        _ settings: [Setting],
+        on bench: TestBench
+    )
         async throws -> Behaviour
     {
         var behaviour = Behaviour(results: settings.map { $0.name + $0.definition.written })
-        let bench = try TestBench(resources.map(\.stored), variables: JSONObject())
         let forms = try resources.filter { $0.path.hasSuffix(".form") }.map { try Form($0.file.content) }
         for path in project.testPaths {
             let file = try YAMLValue(contentsOf: "\(project.root)/\(path)", named: path)
@@ -139,6 +196,7 @@ private struct Example {
             try await run.execute()
         } catch let failure as TestFailure {
             behaviour.results += failure.lines
+            behaviour.unmet += failure.lines
             behaviour.failures += failure.lines.filter { $0.hasPrefix("The decision failed") }
         } catch {
             behaviour.failures.append("\(test.name): \(error)")

@@ -1,9 +1,11 @@
 name: bank-statement
 description: Matches the credits of a CAMT.053 statement, version 02 or 08, to open invoices, and mails a summary.
+strict: true
 inputs: {file: string, recipient: string}
 steps:
   - {id: content, file: {action: hash, path: =file}}     # banks reuse names, and send a file twice
   - id: booked
+    accept: [missing-field]                   # many statements have no batch booking
     transform:
       from: {file: =file, format: xml, element: Ntry, allowEmpty: true}     # a day without bookings
       split: NtryDtls/TxDtls                  # a batch booking has several; ../.. is the Ntry

@@ -1,5 +1,6 @@
 name: tables
 description: Creates the tables of the examples, with three articles.
+strict: true
 steps:
   - sql:
       connection: erp

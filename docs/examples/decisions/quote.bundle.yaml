@@ -1,4 +1,5 @@
 name: quote
+strict: true
 inputs:
   customer: string
   amount: number

@@ -1,5 +1,6 @@
 name: receipt
 description: Reads the order that has triggered it, and stores a receipt under the same name.
+strict: true
 inputs: {trigger: object}
 steps:
   - id: order

@@ -1,5 +1,6 @@
 # Makes an invoice from the variable `order`. See docs/guides/files.md.
 name: invoice
+strict: true
 inputs: {order: object}
 steps:
   - id: invoice

@@ -1,5 +1,6 @@
 name: reminders
 description: Mails each customer with overdue invoices a German reminder as a PDF. See README.md.
+strict: true
 timeZone: Europe/Berlin
 inputs:
   day: {type: date, default: =today()}

@@ -1,11 +1,13 @@
 name: supplier-prices
 description: Computes selling prices from a supplier's BMEcat 1.2 catalogue, and sends those that differ to the shop.
+strict: true
 inputs: {file: string}
 defaults: {retry: {attempts: 5, delay: 10s}}
 steps:
   - id: listed
     http: {connection: shop, url: products, paging: {items: data, parameter: page}, saveTo: "work://products.jsonl"}
   - id: sent
+    accept: [missing-field]                   # few catalogues use every optional element
     transform:
       from: {file: =file, format: xml, element: ARTICLE}
       split: ARTICLE_PRICE_DETAILS/ARTICLE_PRICE[@price_type="net_customer"]    # ../.. is the ARTICLE

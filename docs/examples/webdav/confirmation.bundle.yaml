@@ -1,8 +1,12 @@
 # Answers each order in an XML file with a PDF. See docs/guides/objects.md.
 name: confirmation
+strict: true
 inputs: {trigger: object}
 steps:
-  - each: {rowsOf: =trigger.path, element: order}
+  - each:
+      rowsOf: =trigger.path
+      element: order
+      schema: {id: {required: true}, customer: {required: true}, total: {type: number, decimal: ".", required: true}}
     as: order
     steps:
       - pdf:

@@ -1,0 +1,7 @@
+name: payments
+strict: true
+steps:
+  - {id: read, transform: {from: {file: payments.json}}}
+outputs:
+  large: =sum(read.rows[item.amount >= 50].amount)
+  purposes: =for p in read.rows return p.reference + " " + p.text

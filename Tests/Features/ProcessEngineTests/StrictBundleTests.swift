@@ -1,0 +1,45 @@
+import Identifiers
+import ProcessEngine
+import Records
+import StateStore
+import Testing
+
+/// Warnings about a bundle's own expressions.
+@Suite struct StrictBundleTests {
+    private static let orders = ["orders": #"[{"total": "250", "net": 1}, {"total": "20", "net": null, "note": "a"}]"#]
+
+    private static func bundle(_ step: String, top: String = "strict: true") -> String {
+        "\(top)\ninputs: {orders: list}\nsteps: [\(step)]"
+    }
+
+    @Test(arguments: [
+        ("count(orders[total > 50])", "type-mismatch"), ("orders.totl", "unknown-name"),
+        ("sum(orders.net)", "null-operand"), ("{orders: 1, n: orders}", "hidden-field"),
+        ("number(orders[2].note)", "failed-expression"), ("orders.note", ""), ("orders[1].note", ""),
+    ])
+    func `a strict run stops at a warning, unless a group around the step accepts it`(source: String, name: String)
+        throws
+    {
+        try scenario { engine in
+            let step = "{id: x, set: '=\(source)'}"
+            var run = try engine.run(bundle: Self.bundle(step), Self.orders)
+            if !name.isEmpty {
+                let message = try engine.incident(run).message
+                #expect(message.hasPrefix("WARNING: ") && message.contains("'accept: [\(name)]'"), "\(message)")
+                run = try engine.run(bundle: Self.bundle("{accept: [\(name)], steps: [\(step)]}"), Self.orders)
+            }
+            #expect(try engine.instanceState(run) == .completed)
+        }
+    }
+
+    @Test func `another run goes on, and records the warning without a value`() throws {
+        try scenario { engine in
+            let steps = "{id: x, set: '=count(orders[total > 50])'}, job: last"
+            _ = try engine.run(bundle: Self.bundle(steps, top: "strict: false"), Self.orders)
+
+            let reasons = try engine.state.rows(FailedExpressionRecord.self).scan(limit: 5).map(\.reason)
+            #expect(reasons.count == 1 && reasons[0].hasSuffix("[type-mismatch]") && !reasons[0].contains("250"))
+            #expect(try engine.offered() == ["last"])
+        }
+    }
+}
