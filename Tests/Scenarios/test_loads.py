@@ -45,7 +45,10 @@ class LoadTests(DatabaseCase):
             target = table(database, "line", replace=["head"], batchSize=7)
             self.assertRegex(self.transform({"rows": [*rows, {"head": "x", "sku": -1}]}, target).failure(), "^BAD_ROW")
             self.assertEqual(database.count("line"), 41)
+            bundle = {"name": "tried", "steps": [{"transform": {"from": {"rows": rows}, "to": target}}]}
+            (preview,) = self.thalweg.run_bundle(json.dumps(bundle), "--dry-run")["steps"]
             result = self.transform({"rows": rows}, target).result()
+            self.assertEqual(preview["counts"], result)
             kept = [row for row in old if row[0] not in dict(new)]
             self.assertCountEqual(database.sql("select * from line"), [(head, str(sku)) for head, sku in kept + new])
             self.assertEqual((result["written"], result["deleted"]), (len(new), 41 - len(kept)))

@@ -98,16 +98,23 @@ extension TransformJob: DryRunJob {
     }
 
     /// Reads all rows for a table or an HTTP server, and sends none.
-    static func preview(_ flow: RowFlow, to: JobArguments, in dryRun: DryRun, _ context: JobContext) throws {
+    ///
+    /// - Returns: the final counts, and how many rows `replace` would delete.
+    static func preview(_ flow: RowFlow, to: JobArguments, in dryRun: DryRun, _ context: JobContext) throws
+        -> (end: RowFlow.Position, deleted: Int?)
+    {
         let table = try Destination(to, context.attempt) == .table ? TableTrial(to, context) : nil
         let place = try table == nil ? to.text("url").map { String($0.prefix { $0 != "?" }) } : to.text("table")
         let name = [try to.text("connection"), place].compactMap(\.self).joined(separator: ": ")
         let absence = "The table does not exist. A real run fails unless an earlier step creates it."
         dryRun.mention(name, note: table?.exists == false ? absence : nil)
+        var childless = 0
         func take(_ row: Row) throws {
-            try table?.check(row)
-            dryRun.add(row, to: name)
+            if try table?.check(row) == false { childless += 1 } else { dryRun.add(row, to: name) }
         }
         while try flow.next(take) {}
+        var end = flow.position
+        end.written -= childless
+        return (end, try table?.deletedCount())
     }
 }

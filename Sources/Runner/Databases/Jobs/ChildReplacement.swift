@@ -65,6 +65,13 @@ struct ChildReplacement {
         known.formUnion(try present(parents, in: session))
     }
 
+    /// How many rows `deleteChildren` would delete.
+    func countChildren(of parents: [[SQLValue]], in session: any DatabaseSession) throws -> Int {
+        try conditions(Array(Set(try present(parents, in: session)))).reduce(0) { sum, condition in
+            try sum + Int(session.value("select count(*) from \(table) where \(condition)").integer ?? 0)
+        }
+    }
+
     private func present(_ parents: [[SQLValue]], in session: any DatabaseSession) throws -> [[SQLValue]] {
         try conditions(parents).flatMap {
             try session.rows("select distinct \(names: columns.map(\.name)) from \(table) where \($0)")

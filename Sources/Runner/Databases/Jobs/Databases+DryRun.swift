@@ -1,6 +1,6 @@
 package import JSON
 package import JobKit
-package import Rows
+import Rows
 
 extension SQLJob: DryRunJob {
     package static func admitToDryRun(_ with: JobArguments) throws {
@@ -51,46 +51,5 @@ extension DryRun {
         row.layout = Layout(names)
         for value in values { row.add(value) }
         add(row, to: target)
-    }
-}
-
-/// Takes the place of `TableLoad` in a dry run. It checks the rows against the table's columns, and sends none.
-package final class TableTrial {
-    /// Nil if there is no such table.
-    private let found: (table: TableDescription, dialect: Dialect)?
-    private let key: [String]
-    private var mapping: (layout: Layout, writer: TableWriter, cells: [Int])?
-
-    package var exists: Bool { found != nil }
-
-    /// Blocks.
-    package init(_ to: JobArguments, _ context: JobContext) throws {
-        let name = TableName(try to.required("table"))
-        let names = try to.texts("key") ?? []
-        do {
-            let session = try Database(in: to, context).copyingRows.open()
-            found = try session.describe(name).map { ($0, session.dialect) }
-        } catch let failure as JobFailure where failure.code == "NOT_FOUND" {
-            // The first job would create this SQLite file.
-            found = nil
-        }
-        key = try found.map { try TableLoad.key(names, of: $0.table, named: name) } ?? []
-    }
-
-    /// - Throws: a `RowFault` if a value does not fit its column.
-    package func check(_ row: Row) throws {
-        guard row.layout.isObject else { throw TableLoad.noObject }
-        guard let (table, dialect) = found else { return }
-        let current =
-            try mapping.flatMap { $0.layout === row.layout ? $0 : nil }
-            ?? TableLoad.map(row.layout, to: table, key: key)
-        mapping = current
-        for (cell, column) in zip(current.cells, current.writer.columns) {
-            do {
-                _ = try column.fit(row.value(at: cell, for: column), in: dialect)
-            } catch let error as DatabaseError where error.kind == .data {
-                throw RowFault(error.description)
-            }
-        }
     }
 }

@@ -63,8 +63,9 @@ struct TransformJob {
         let flow: RowFlow?
         if let dryRun = attempt.dryRun, let to, try Destination(to, attempt) != .file {
             let read = try openFlow()
-            try Self.preview(read, to: to, in: dryRun, context)
-            (end, flow) = (read.position, read)
+            let preview = try Self.preview(read, to: to, in: dryRun, context)
+            if let deleted = preview.deleted { result.set("deleted", .count(deleted)) }
+            (end, flow) = (preview.end, read)
         } else if let to, let checkpoint, try Destination(to, attempt) == .table {
             let load = try TableLoad(to, context, name: checkpoint.jobName)
             (end, flow) = try load.run(hasRejects: with["rejects"] != nil && grouped == nil, openFlow)
