@@ -10,18 +10,21 @@ import StateMachine
 struct JobChecks {
     private static let typeLimit = 200
     private static let recentMilliseconds: Int64 = 300_000
+    /// Three reports of a runner.
+    private static let silentMilliseconds: Int64 = 90_000
     /// People do these.
     private static let userTaskType = "io.camunda.zeebe:userTask"
 
     let connection: ServerConnection
 
     func all() async throws -> [Diagnosis] {
-        let served = try await typesOfRunners()
+        let (served, abandoned) = try await typesOfRunners()
         var reasons = try await builtInTypesOfModels().mapValues { "Process '\($0)' needs one." }
         for type in try await waitingTypes() { reasons[type] = "Some are waiting." }
         var found: [Diagnosis] = []
         for (type, reason) in reasons.sorted(by: { $0.key < $1.key }) where !served.contains(type) {
-            guard try await !hasWorker(type) else { continue }
+            // The last jobs of a dead runner are no sign of a worker.
+            if !abandoned.contains(type), try await hasWorker(type) { continue }
             let fix =
                 type.hasPrefix(JobDeclaration.typePrefix)
                 ? "Start a runner with the job's label, and allow the hosts, folders or commands that it needs."
@@ -50,18 +53,23 @@ struct JobChecks {
         return items
     }
 
-    private func typesOfRunners() async throws -> Set<String> {
-        var types: Set<String> = []
+    /// Of the runners that report, and of those that have fallen silent. These stay listed for a day.
+    private func typesOfRunners() async throws -> (served: Set<String>, abandoned: Set<String>) {
+        var served: Set<String> = []
+        var abandoned: Set<String> = []
+        // Times in this form sort as text.
+        let oldest = DateTime.text(SystemClock.now.rawValue - Self.silentMilliseconds)
         for runner in try await search("runners", root: APIRequest.ownRoot, limit: .max)
         where runner.member("isPaused")?.boolValue != true {
             func list(_ name: String) -> [String] {
                 (runner.member("settings")?.member(name)?.arrayValue ?? []).compactMap(\.stringValue)
             }
             for suffix in [""] + list("labels").map({ "@" + $0 }) {
-                types.formUnion(list("kinds").map { JobDeclaration.typePrefix + $0 + suffix })
+                let types = list("kinds").map { JobDeclaration.typePrefix + $0 + suffix }
+                if runner.text("seenAt") < oldest { abandoned.formUnion(types) } else { served.formUnion(types) }
             }
         }
-        return types
+        return (served, abandoned)
     }
 
     /// With one process that uses each. A nightly job should not have to fail first.
