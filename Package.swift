@@ -569,7 +569,7 @@ let targets: [Target] = [
     .library(
         "Features/Connectors/Model",
         named: "Connectors",
-        uses: ["Identifiers", "InstanceRecords", "ProcessEngine", "Records", "Runners", "StateMachine"]
+        uses: ["Identifiers", "InstanceRecords", "JSON", "ProcessEngine", "Records", "Runners", "StateMachine"]
     ),
     .library(
         "Features/DataTypes",
@@ -686,17 +686,17 @@ let targets: [Target] = [
         "Features/Identity",
         named: "IdentityFeature",
         uses: [
-            "Authentication", "CIdentityConsole", "ClusterTransport", "CommandLineClient", "CommandParsing", "Console",
-            "Encodings", "FeatureKit", "Gateway", "Hashing", "HTTPAPI", "HTTPMessages", "Identifiers", "Identity",
-            "IdentityCommands", "JSON", "Logs", "Node", "Outcomes", "RaftCore", "Records", "ReplicaCore",
-            "StateMachine",
+            "Alarms", "AlarmsFeature", "Authentication", "CIdentityConsole", "ClusterTransport", "CommandLineClient",
+            "CommandParsing", "Console", "Encodings", "FeatureKit", "Gateway", "Hashing", "Health", "HTTPAPI",
+            "HTTPMessages", "Identifiers", "Identity", "IdentityCommands", "JSON", "Logs", "Node", "Outcomes",
+            "RaftCore", "Records", "ReplicaCore", "StateMachine",
         ]
     ),
     .library(
         "Features/Identity/Commands",
         named: "IdentityCommands",
         .cold,
-        uses: ["CommandLineClient", "CommandParsing", "JSON"]
+        uses: ["Authentication", "CommandLineClient", "CommandParsing", "Identity", "JSON", "Node"]
     ),
     .clang("Features/Identity/Console", named: "CIdentityConsole", exclude: ["assets"]),
     .library(
@@ -750,6 +750,21 @@ let targets: [Target] = [
         named: "JobLimitsCommands",
         .cold,
         uses: ["CommandLineClient", "CommandParsing", "JSON", "ProcessKit"]
+    ),
+    .library(
+        "Features/KeyRotation",
+        named: "KeyRotationFeature",
+        .cold,
+        uses: [
+            "Authentication", "ClusterCertificates", "ClusterTransport", "FeatureKit", "Gateway", "HTTPAPI",
+            "HTTPMessages", "Identifiers", "JSON", "KeyRotation", "Logs", "Node", "Records", "SettingsFeature",
+            "SetupFeature", "SetupKeys", "StateMachine",
+        ]
+    ),
+    .library(
+        "Features/KeyRotation/Model",
+        named: "KeyRotation",
+        uses: ["Connectors", "Identifiers", "Records", "Runners", "Schedules", "StateMachine", "Subscriptions"]
     ),
     .library(
         "Features/Lake",
@@ -1018,9 +1033,9 @@ let targets: [Target] = [
         .cold,
         uses: [
             "Alarms", "AlarmsFeature", "Authentication", "BackupCore", "ClusterTransport", "CommandLineClient",
-            "CommandParsing", "FeatureKit", "Gateway", "Health", "HTTPAPI", "HTTPMessages", "Identifiers", "JSON",
-            "Logs", "Node", "Records", "ReplicaCore", "SettingLayers", "SettingsCommands", "SettingsModel",
-            "StateMachine", "StateStore",
+            "CommandParsing", "FeatureKit", "Gateway", "Health", "HTTPAPI", "HTTPMessages", "Identifiers", "Identity",
+            "IdentityFeature", "JSON", "Logs", "Node", "PEM", "Records", "ReplicaCore", "SettingLayers",
+            "SettingsCommands", "SettingsModel", "StateMachine", "StateStore",
         ]
     ),
     .library(
@@ -1042,8 +1057,9 @@ let targets: [Target] = [
         .cold,
         uses: [
             "Alarms", "AlarmsFeature", "Authentication", "ClusterCertificates", "ClusterTransport", "FeatureKit",
-            "Gateway", "Hashing", "Health", "HTTPAPI", "HTTPMessages", "Identifiers", "IdentityFeature", "Invitations",
-            "JSON", "Logs", "Node", "Outcomes", "Records", "SettingLayers", "SetupKeys", "StateMachine", "StateStore",
+            "Gateway", "Hashing", "Health", "HTTPAPI", "HTTPMessages", "Identifiers", "Identity", "IdentityFeature",
+            "Invitations", "JSON", "Logs", "Node", "Outcomes", "Records", "SettingLayers", "SetupKeys", "StateMachine",
+            "StateStore",
         ]
     ),
     .library(
@@ -1059,7 +1075,7 @@ let targets: [Target] = [
         "Features/Setup/Keys",
         named: "SetupKeys",
         .cold,
-        uses: ["ClusterCertificates", "Encodings", "Encryption", "Hashing", "SettingLayers"]
+        uses: ["ClusterCertificates", "Encodings", "Encryption", "Hashing", "Identity", "SettingLayers"]
     ),
     .library("Features/Setup/Model", named: "Invitations", uses: ["Identifiers", "Records", "StateMachine"]),
     .library(
@@ -1173,10 +1189,10 @@ let targets: [Target] = [
             "AlarmsFeature", "AuthoringFeature", "BackupFeature", "BundlesFeature", "ChangesFeature",
             "ClusterAdminFeature", "ConnectorsFeature", "DataTypesFeature", "DecisionsFeature", "DoctorFeature",
             "DrillsFeature", "EventsFeature", "FeatureKit", "FleetFeature", "Identifiers", "IdentityFeature",
-            "InboxFeature", "InsightFeature", "JobLimitsFeature", "LakeFeature", "Node", "ObjectsFeature",
-            "PluginsFeature", "ProcessesFeature", "ProjectsFeature", "Records", "RunnersFeature", "Schedules",
-            "SchedulesFeature", "ServicesFeature", "SettingsFeature", "SetupCommands", "SetupFeature", "StateMachine",
-            "SubscriptionsFeature", "TracingFeature", "WebDAVFeature",
+            "InboxFeature", "InsightFeature", "JobLimitsFeature", "KeyRotationFeature", "LakeFeature", "Node",
+            "ObjectsFeature", "PluginsFeature", "ProcessesFeature", "ProjectsFeature", "Records", "RunnersFeature",
+            "Schedules", "SchedulesFeature", "ServicesFeature", "SettingsFeature", "SetupCommands", "SetupFeature",
+            "StateMachine", "SubscriptionsFeature", "TracingFeature", "WebDAVFeature",
         ]
     ),
     .library(
@@ -1192,7 +1208,7 @@ let targets: [Target] = [
         uses: [
             "AlarmsFeature", "Authentication", "ClusterAdminCommands", "ClusterAdminFeature", "ClusterCertificates",
             "CommandLineClient", "CommandParsing", "ConnectorsFeature", "DoctorFeature", "Drills", "DrillsFeature",
-            "EventsFeature", "FeatureKit", "FleetFeature", "FTPS", "Gateway", "GRPCGateway", "HTTPAPI",
+            "EventsFeature", "FeatureKit", "FileStores", "FleetFeature", "FTPS", "Gateway", "GRPCGateway", "HTTPAPI",
             "IdentityFeature", "InstalledFeatures", "LakeFeature", "LegacyImport", "Lifecycle", "Logs", "Networking",
             "Node", "ObjectsFeature", "OutboundHTTP", "PluginsFeature", "ProcessesFeature", "Runner", "RunnersFeature",
             "SchedulesFeature", "SelfRestart", "SettingLayers", "SettingsFeature", "SetupFeature", "StateMachine",

@@ -42,7 +42,8 @@ def simple(pattern, *parameters, **parts):
 
 
 simple(r"/nodes/\{nodeId}(/log)?", 1)
-simple(r"/cluster/members/\{nodeId}/can-stop", 1)
+simple(r"/cluster/members/\{nodeId}/(access|can-stop)", 1)
+simple(r"/cluster/invitations/\{invitationKey}", 1)
 simple(r"/inbound/\{context}", "sample", body={})
 simple("/alarms/test", body={"channel": "sample"})
 simple("/cluster/hold/lift", body={})

@@ -155,16 +155,71 @@ class SetupTests(unittest.TestCase):
         self.check_replacing_the_ca(nodes)
         self.assertIn("make another token", spare.refusal("--join", token))
         wait_for("the alarms", lambda: first.alarms("settings-differ") == ["settings-differ:grpc-port", "settings-differ:site"])
+        self.check_rotating_the_secrets_key(nodes)
+        self.check_ending_invitations(first, spare)
+        # As set-up does under systemd.
+        first.cli("users", "create", "thalweg-runner", "--no-password")
+        for name in ("runner of node 2", "runner of node 3", "set-up of 127.0.0.1"):
+            first.cli("tokens", "create", "--user", "thalweg-runner", "--name", name)
 
         third.kill()
         wait_for("the loss", lambda: 3 not in first.roles())
         spare.address = third.address
         token = first.cli("cluster", "invite").strip()
         self.assertIn("add --replace 3", spare.refusal("--join", token))
+        self.assertIn("node 3 does not respond", first.run("cluster", "rotate-secrets-key").stderr)
         replacement = spare.setup("--join", token, "--replace", 3)
         self.assertEqual((replacement["nodeId"], "--site=south" in replacement["copiedOptions"]), (4, True))
+        self.assertIn("The machine of node 3 still has the secrets key", " ".join(replacement["warnings"]))
+        self.assertEqual((spare.keys / "secrets.key").read_text(), (first.keys / "secrets.key").read_text())
         spare.start()
         wait_for("the replacement", lambda: first.roles() == {1: "voter", 2: "voter", 4: "voter"})
+
+        with self.subTest("a removal revokes the runner's token, and names the administrator's"):
+            removal = json.loads(second.cli("cluster", "remove", 1, "--json"))
+            tokens = {item["name"]: item["tokenId"] for item in json.loads(second.ask("POST", "/tokens/search", {}, "ada")[1])["items"]}
+            self.assertEqual(set(tokens), {"runner of node 2", "set-up of node 1"})
+            self.assertEqual(removal["stillHas"][0]["remedy"], f"thalweg tokens revoke {tokens['set-up of node 1']}")
+
+        with self.subTest("a lost password is reset on a node's machine"):
+            reset = ["admin", "reset-password", "--data", "data"]
+            self.assertIn("no server is running", third.run(*reset, "ada", input="another password").stderr)
+            self.assertIn("choose one of ada", second.run(*reset, "thalweg-runner", input="another password").stderr)
+            second.cli(*reset, "ada", input="another password")
+            self.assertEqual(spare.ask("GET", "/cluster/members", login="ada")[0], 401)
+            self.assertIn("RESET PASSWORD", spare.cli("audit", "--json", env=spare.environment | {"THALWEG_PASSWORD": "another password"}))
+
+    def check_rotating_the_secrets_key(self, nodes):
+        first = nodes[0]
+        old = (first.keys / "secrets.key").read_text()
+        first.cli("connections", "set", "shop", "--type", "plain", "--secret", "key", input="a credential")
+        self.assertEqual(json.loads(nodes[1].cli("cluster", "rotate-secrets-key", "--json"))["reencrypted"], 1)
+        (keys,) = {(node.keys / "secrets.key").read_text() for node in nodes}
+        self.assertEqual(keys.split()[1:], old.split())
+        first.cli("cluster", "recovery-kit", "kit")
+        self.assertEqual(json.loads((first.home / "kit").read_text())["secretsKeys"], keys.split())
+        self.assertEqual([node.ask("POST", "/connections/shop/test", {}, "ada")[0] for node in nodes], [200] * 3)
+
+    def check_ending_invitations(self, node, spare):
+        def invite(login):
+            return json.loads(node.ask("POST", "/cluster/invitations", {}, login)[1])
+
+        def valid():
+            return {item["invitationKey"] for item in node.get("/cluster/invitations")["items"]}
+
+        before = valid()
+        node.cli("users", "create", "grace", "--role", "admin", input=PASSWORD)
+        withdrawn, orphaned = invite("ada"), invite("grace")
+        token = json.loads(node.cli("tokens", "create", "--json"))
+        stolen = json.loads(node.cli("cluster", "invite", "--json", env=node.environment | {"THALWEG_TOKEN": token["token"]}))
+        self.assertEqual(valid() - before, {item["invitationKey"] for item in (withdrawn, orphaned, stolen)})
+        node.cli("cluster", "invitations", "withdraw", withdrawn["invitationKey"])
+        node.cli("tokens", "revoke", token["tokenId"])
+        node.cli("users", "delete", "grace")
+        node.cli("users", "create", "grace", "--role", "admin", "--no-password")
+        self.assertEqual(valid(), before)
+        self.assertIn("was withdrawn", spare.refusal("--join", withdrawn["token"]))
+        self.assertIn("has ended", spare.refusal("--join", orphaned["token"]))
 
     def check_keys(self, nodes):
         (secrets_key,) = {(node.keys / "secrets.key").read_text().strip() for node in nodes}

@@ -137,6 +137,32 @@ class OpenLDAPTests(unittest.TestCase):
         options += ["--ldap-user-filter", "(&(uid={user})(objectClass=person)"]
         broken = create_administrator(start_thalweg(self.addCleanup, options=options, runner=False))
         self.assertIn("Correct --ldap-user-filter", problems(broken)[0])
+        for admin, severity in [(self.admin, "warning"), (broken, "critical")]:
+            alarms = wait_for("the alarm", lambda admin=admin: [alarm for alarm in admin.call("GET", "/thalweg/v1/alarms")["items"] if alarm["kind"] == "directory-failing"])
+            self.assertEqual(alarms[0]["severity"].lower(), severity)
+
+    def test_a_setting_is_tried_before_it_is_saved(self):
+        def attempt(**values):
+            changes = [{"name": name.replace("_", "-"), "value": value} for name, value in values.items()]
+            status, body = self.admin.send("POST", "/thalweg/v1/settings/check", {"set": changes})
+            return status, json.dumps(body)
+
+        for values, status, text in [
+            ({"ldap_bind_password_file": "wrong"}, 400, "password of --ldap-bind-dn was refused"),
+            ({"ldap_user_base": f"ou=nobody,{BASE}"}, 400, "cannot search"),
+            ({"ldap_url": self.urls[0]}, 200, "the directory cannot be reached"),
+            ({"ldap_url": self.urls[1]}, 200, '"warnings": []'),
+            ({"oidc_issuer": f"http://127.0.0.1:{free_port()}", "oidc_audience": "a"}, 200, "provider cannot be reached"),
+            ({"oidc_issuer": self.url, "oidc_audience": "a"}, 400, "provider cannot be used"),
+        ]:
+            with self.subTest(values):
+                found = attempt(**values)
+                self.assertEqual(found[0], status, found)
+                self.assertIn(text, found[1])
+
+        self.admin.call("POST", "/v2/users", {"username": "thalweg-runner"})
+        self.thalweg.cli("settings", "set", "multi-tenancy", "true")
+        self.assertIn("already", self.thalweg.cli("tenants", "add", "<default>", "--user", "thalweg-runner").stdout)
 
     def test_logins_stay_with_the_server_that_answers(self):
         first = self.enterContext(socket.create_server(("127.0.0.1", int(self.urls[0].rpartition(":")[2]))))

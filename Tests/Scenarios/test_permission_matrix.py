@@ -50,7 +50,7 @@ SHARE = 1 if LONG else 0.08
 ON_A_CLUSTER = "/cluster/(comparison|members|members/{nodeId}|transfer-leadership|placement/(balance|drain.*|groups|pause))"
 # The other rows in which nobody can succeed here, and where somebody does.
 ELSEWHERE = {
-    "/cluster/(admissions|invitations|ca-replacement|recovery-kit.*)": "test_cluster_setup.py",
+    "/cluster/(admissions|invitations.*|ca-replacement|recovery-kit.*|secrets-key-rotation)": "test_cluster_setup.py",
     "/cluster/(members/{nodeId}/promote|placement/move)": "needs a fourth node",
     "/cluster/placement/switch-over": "test_standby.py",
     "/cluster/choose-state|/quarantine/lift": "needs damage or a crash",

@@ -1,8 +1,11 @@
 """Settings of the cluster, and retentions that a folder remembers."""
 
 import base64
+import hmac
 import json
+import os
 import shutil
+import time
 import unittest
 
 from harness import PROJECT, Thalweg, free_port, settled, temporary_folder, wait_for
@@ -95,6 +98,7 @@ class SingleServer(unittest.TestCase):
             ("backup-dir", "backups", "absolute path"),
             ("backup-dir", str(site.root / "missing"), "Create or mount"),
             ("backup-retention", "long", "a duration"),
+            ("oidc-ca-file", "no certificate", "it has none"),
             ("lake", "s3://key:secret@bucket/lake", "credentials"),
             ("alarms", "[]", "alarms: An object is required"),
             ("alarms", '{"channels": [{"name": "a", "type": "command", "command": ["/bin/true"]}]}', "runs a program"),
@@ -104,6 +108,10 @@ class SingleServer(unittest.TestCase):
                 self.assertEqual(status, 400)
                 self.assertIn(reason, problem["detail"])
         self.assertIn("No node is at the site", site.refusal("set", "auth", "true", "--site", "east"))
+
+        self.assertIn("from 30 days to 12 minutes", site.cli("settings", "set", "history-retention", "12m").stderr)
+        self.assertEqual(site.cli("settings", "set", "history-retention", "1y").stderr, "")
+        self.assertIn("365d", site.cli("settings").stdout)
 
         self.assertIn("thalweg settings set alarms FILE", site.cli("alarms", check=False).stdout)
         site.write_channel(type="webhook", url=receiver.url, secret=SECRET)
@@ -119,6 +127,40 @@ class SingleServer(unittest.TestCase):
 
         self.assertEqual(site.launch(1).wait(), 2)
         self.assertRegex(site.log(), r"a key that this node lacks[^$]*--ignore-settings")
+
+    def test_after_a_rotation_everything_works_without_the_old_key(self):
+        site, receiver = Servers(self.addCleanup), Receiver(self.addCleanup)
+        options = ["--webhook-allow-network", "127.0.0.1"]
+        site.serve(1, *options)
+        api, own, names = site.api, "/thalweg/v1", [f"s{number}" for number in range(33)]
+        for name in names:
+            api.call("PUT", f"{own}/secrets/{name}", {"value": f"value of {name}"})
+        api.call("PUT", f"{own}/connections/shop", {"type": "plain", "secrets": {"key": "a credential"}})
+        api.deploy({"one-task.bpmn": (PROJECT / "docs/examples/one-task.bpmn").read_text()})
+        api.call("PUT", f"{own}/schedules/hook", {"processDefinitionId": "one-task", "webhook": {"secret": SECRET}})
+        headers = {name: "{{secrets." + name + "}}" for name in names[::16]}
+        api.call("PUT", f"{own}/subscriptions/all", {"webhook": {"url": receiver.url, "secret": SECRET, "headers": headers}})
+        site.write_channel(type="syslog", match=["nothing"])
+        site.cli("settings", "set", "alarms", "alarms.json")
+
+        file, new = site.root / "secrets.key", os.urandom(32).hex()
+        old = file.read_text()
+        for keys, reason in [(old, "There is no new key"), (new, "lacks the key in use")]:
+            file.write_text(keys)
+            self.assertIn(reason, site.cli("cluster", "rotate-secrets-key", check=False).stderr)
+        file.write_text(f"{new}\n{old}")
+        self.assertEqual(json.loads(site.cli("cluster", "rotate-secrets-key", "--json").stdout)["reencrypted"], len(names) + 4)
+        self.assertEqual(site.in_force("alarms"), {1: ("(encrypted)", "cluster", False)})
+
+        file.write_text(new)
+        site.serve(1, *options)
+        site.api.call("POST", f"{own}/connections/shop/test")
+        now, key = str(int(time.time())), base64.b64decode(SECRET.removeprefix("whsec_"))
+        signature = base64.b64encode(hmac.digest(key, f"a.{now}.{{}}".encode(), "sha256")).decode()
+        fields = {"webhook-id": "a", "webhook-timestamp": now, "webhook-signature": f"v1,{signature}"}
+        self.assertEqual(site.api.send("POST", f"{own}/webhooks/hook", {}, headers=fields)[0], 200)
+        delivery = wait_for("a delivery", lambda: [request for request in receiver.requests if "instance" in request.event["type"]])[0]
+        self.assertEqual({name: delivery.headers[name] for name in headers}, {name: f"value of {name}" for name in headers})
 
 
 class Cluster(unittest.TestCase):

@@ -51,6 +51,13 @@ package func fileStore(at location: String, for use: StoreUse) throws -> any Fil
     return FolderStore(root: location)
 }
 
+/// Lists a bucket once, without the patience of real work. Blocks.
+///
+/// - Returns: what is wrong, and whether the store has said so itself. Nil if it works, or is a folder.
+package func tryBucket(at location: String, for use: StoreUse) throws -> (text: String, isRefusal: Bool)? {
+    location.hasPrefix("s3://") ? try S3Store(location, for: use).trial() : nil
+}
+
 /// The names of files that form a sequence, such as `00000000000000000007.json`.
 package enum NumberedName {
     package static func name(_ number: Int64, _ suffix: String = ".json") -> String {

@@ -66,6 +66,32 @@ final class S3Store: FileStore {
         return names.subtracting([""]).sorted()
     }
 
+    func trial() -> (text: String, isRefusal: Bool)? {
+        let (host, signer) = (endpoint.host, endpoint.signer)
+        let path = endpoint.bucketPath.isEmpty ? "/" : endpoint.bucketPath
+        let query = "list-type=2&max-keys=1&prefix=\(prefix.percentEncoded)"
+        let content = S3Signer.describe([], isUpload: false)
+        let signed = signer.headers("GET", host: host, path: path, query: query, content: content)
+        do {
+            let (status, body) = try exchange(
+                .GET,
+                "\(path)?\(query)",
+                HeaderList(signed),
+                [],
+                deadline: .now + .seconds(10)
+            )
+            guard status / 100 != 2 else {
+                let isList = Self.document(body, root: "ListBucketResult") != nil
+                return isList ? nil : ("\(host) did not return a list of objects", true)
+            }
+            let secrets = [signer.secret, signer.sessionToken].compactMap { $0 }
+            let refusal = S3Refusal(status: status, body: body, hiding: secrets)
+            return ("\(host) failed to list '\(location)': \(refusal.text)", !refusal.isOutage && !refusal.isMishap)
+        } catch {
+            return ("\(host): \(error)", false)
+        }
+    }
+
     private func list(_ folder: String, isShallow: Bool, page take: ([String]) throws -> Void) throws {
         let start = folder.isEmpty ? prefix : "\(prefix)\(folder)/"
         let (entry, field, delimiter) =

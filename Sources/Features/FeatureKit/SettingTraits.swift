@@ -31,6 +31,8 @@ package struct SettingTraits: Sendable {
     package var blank: String?
     /// For a folder: whether the node does not create it.
     package var mustExist = false
+    /// For a duration or a number of megabytes: the data that a smaller value deletes.
+    package var deletes: String?
 
     package static let plain = SettingTraits()
     package static let agreed = SettingTraits(agreement: .all)
@@ -46,6 +48,12 @@ package struct SettingTraits: Sendable {
     /// How long data is kept.
     package static func retention(with companion: String? = nil) -> SettingTraits {
         SettingTraits(agreement: .site, isRemembered: true, keepingAll: "36500d", companion: companion)
+    }
+
+    package func deleting(_ data: String) -> SettingTraits {
+        var traits = self
+        traits.deletes = data
+        return traits
     }
 
     /// A limit that nodes may choose differently, such as a grace period or disk space.

@@ -13,7 +13,9 @@ package struct SetupFeature: Feature {
     package init() {}
 
     package var module: Module? { .invitations }
-    package var routes: [Route] { JoinRoutes.routes + KeyRoutes.routes }
+    package var routes: [Route] {
+        JoinRoutes.routes + InvitationRoutes.routes + [MachineAccess.route] + KeyRoutes.routes
+    }
     package var backupContent: (any BackupContent)? { KeysBackup() }
 
     package func nodeService(on node: NodeContext) throws -> (any NodeService)? {
@@ -32,6 +34,14 @@ package struct SetupFeature: Feature {
         try folder.update(by: keyring, node: settings.nodeID, hosts: hosts, now: UTCTime.now())
     }
 
+    /// Whether the node passes its keys on to new nodes and to recovery kits, so that its key files are its own.
+    package static func managesKeys(with services: Services) -> Bool { services[KeyKeeper.self] != nil }
+
+    /// Gives these keys to new nodes and recovery kits from now on.
+    package static func note(secretsKeys: [String], with services: Services) async {
+        await services[KeyKeeper.self]?.note(secretsKeys: secretsKeys)
+    }
+
     /// - Parameter reload: takes the certificate files into use, and returns whether it could.
     package static func keepKeys(with services: Services, reload: @escaping @Sendable () -> Bool) async {
         await services[KeyKeeper.self]?.begin(health: services[(any HealthGateway).self], reload: reload)
@@ -40,7 +50,7 @@ package struct SetupFeature: Feature {
 
 /// The files that the options of `serve` name.
 package struct KeyFiles: Sendable {
-    let secrets: String?
+    package let secrets: String?
     let backups: String?
     /// The certificate that clients are served with.
     let clients: String?

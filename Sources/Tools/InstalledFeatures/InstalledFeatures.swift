@@ -16,6 +16,7 @@ import IdentityFeature
 import InboxFeature
 import InsightFeature
 import JobLimitsFeature
+import KeyRotationFeature
 import LakeFeature
 import ObjectsFeature
 import PluginsFeature
@@ -46,6 +47,7 @@ package let installedFeatures: [any Feature] = [
     AlarmsFeature(),
     IdentityFeature(),
     SettingsFeature(),
+    KeyRotationFeature(),
     RunnersFeature(),
     JobLimitsFeature(),
     ConnectorsFeature(),

@@ -28,7 +28,7 @@ struct BackupOptions: ParsableArguments {
         help: .setting(
             "How far back a restore must be able to go. Default: 7d.",
             valueName: "duration",
-            .retention(with: "backup-dir")
+            .retention(with: "backup-dir").deleting("backups")
         )
     )
     var backupRetention: String?

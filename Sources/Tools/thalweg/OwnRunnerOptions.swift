@@ -126,7 +126,6 @@ struct OwnRunnerOptions: ParsableArguments {
         runners.test = { [settings] in await settings.test(connection: $0) }
         var services = Services()
         services[RunnerServices.self] = runners
-        services[SecretBox.self] = try secretsKeyFile.map { try Self.keys(in: $0, data: data) }
         return services
     }
 
@@ -144,7 +143,7 @@ struct OwnRunnerOptions: ParsableArguments {
                     + "the key."
             )
         }
-        guard let size = attribute(.size, of: path), size <= 4_096,
+        guard let size = attribute(.size, of: path), size <= 65_536,
             let box = (try? String(contentsOfFile: path, encoding: .utf8)).flatMap(SecretBox.init(keys:))
         else {
             throw ValidationError(

@@ -1,6 +1,7 @@
 import AlarmsFeature
 import Authentication
 import CommandParsing
+import FileStores
 import IdentityFeature
 import Logs
 import Node
@@ -81,10 +82,30 @@ extension ServeCommand: LayeredArguments {
         Array(CommandLine.arguments.dropFirst(2)) + (settings?.layers.recordedArguments ?? [])
     }
 
-    func settingsHost() throws -> SettingsHost? {
-        let box = try runner.secretsKeyFile.map { try OwnRunnerOptions.keys(in: $0, data: data) }
-        return settings.map { start in
-            SettingsHost(start, secretsKeyID: box?.keyID) { [data] layers in
+    @Sendable
+    private static func tryServices(_ opened: OpenedOptions, _ names: [String], _ trial: inout SettingsTrial)
+        async throws
+    {
+        // The options name its files.
+        defer { withExtendedLifetime(opened) {} }
+        let command = try filled(with: opened.words)
+        if names.contains(where: { $0.hasPrefix("ldap-") }) {
+            for failure in try await command.ldap.directory(hasLogin: command.login.auth)?.trial() ?? [] {
+                trial.note(failure, of: "the directory")
+            }
+        }
+        if names.contains(where: { $0.hasPrefix("oidc-") }) {
+            trial.note(await command.login.tryProvider(), of: "the identity provider")
+        }
+        for (name, use) in [("backup-dir", StoreUse.backup), ("lake", .lake)] where names.contains(name) {
+            guard let location = opened.words[name]?.last else { continue }
+            trial.note(try await offload { try tryBucket(at: location, for: use) }, of: "the bucket")
+        }
+    }
+
+    func settingsHost() -> SettingsHost? {
+        settings.map { start in
+            SettingsHost(start, tryServices: Self.tryServices) { [data] layers in
                 let opened = try Self.open(layers, data: data)
                 _ = try Self.checked(opened, layers)
                 return opened

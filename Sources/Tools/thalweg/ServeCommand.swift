@@ -1,4 +1,5 @@
 import AlarmsFeature
+import Authentication
 import ClusterAdminCommands
 import CommandLineClient
 import CommandParsing
@@ -64,7 +65,7 @@ struct ServeCommand: AsyncParsableCommand {
         help: .setting(
             "How long finished instances and the event history are kept, like 12h or 30d.",
             valueName: "duration",
-            .retention()
+            .retention().deleting("finished instances and events")
         )
     )
     var historyRetention = "30d"
@@ -73,7 +74,7 @@ struct ServeCommand: AsyncParsableCommand {
         help: .setting(
             "Disk space for the finished instances and events of each group; the oldest go first. Default: no limit.",
             valueName: "number",
-            .agreedInSite
+            .agreedInSite.deleting("finished instances and events")
         )
     )
     var historyMegabytes: Int?
@@ -267,7 +268,10 @@ struct ServeCommand: AsyncParsableCommand {
         configuration.backups = try backups.settings(data: data, jobFolders: runner.settings.folderPaths)
         configuration.backups?.serveArguments = recordedArguments
         configuration.options = featureOptions(logger)
-        configuration.options[SettingsHost.self] = try settingsHost()
+        configuration.options[SecretBox.self] = try runner.secretsKeyFile.map {
+            try OwnRunnerOptions.keys(in: $0, data: data)
+        }
+        configuration.options[SettingsHost.self] = settingsHost()
         configuration.historyBytes = try historyBytes()
         configuration.hasTenants = login.multiTenancy
         configuration.groupThreads = groupThreads

@@ -27,6 +27,19 @@ struct LastAuditEntries: Service {
     }
 }
 
+/// Watches the directory, and takes requests to reset a password.
+struct LoginUpkeep: Service {
+    var node: ThalwegNode
+    var gate: Gatekeeper?
+    var logger: Logger
+
+    func run() async throws {
+        let task = Task { await IdentityFeature.keepLogins(of: node, gate: gate, logger: logger) }
+        try? await stopRequested()
+        task.cancel()
+    }
+}
+
 /// Reads the certificates again when they renew themselves, and on SIGHUP with the features' settings.
 struct Reload: Service {
     var node: ThalwegNode

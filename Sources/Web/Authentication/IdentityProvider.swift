@@ -100,6 +100,26 @@ package final class IdentityProvider: Sendable {
         }
     }
 
+    /// Like `problem`, but tells a provider that is down from one whose response shows that the options are wrong.
+    package func trial(needsDiscovery: Bool) async -> (text: String, isRefusal: Bool)? {
+        do {
+            let first = needsDiscovery ? discoveryURL : settings.keys ?? discoveryURL
+            if first.contains("://"), case let status = try await send(to: first).status, status >= 500 || status == 429
+            {
+                return ("\(first) responds with status \(status)", false)
+            }
+            if needsDiscovery, settings.keys != nil { _ = try await discovery() }
+            _ = try await currentKeys()
+            return nil
+        } catch {
+            return ("\(settings.issuer): \(error)", !(error is OutboundFailure))
+        }
+    }
+
+    private var discoveryURL: String {
+        settings.issuer.dropLast(settings.issuer.hasSuffix("/") ? 1 : 0) + "/.well-known/openid-configuration"
+    }
+
     /// - Returns: the keys that were in use.
     private func verify(_ token: WebToken) async throws(ProviderFailure) -> [SigningKey] {
         if !state.withLock({ $0.keys.contains(where: token.mayBeSigned) }) {
@@ -153,8 +173,7 @@ package final class IdentityProvider: Sendable {
 
     /// The provider's description of itself (OpenID Connect Discovery 1.0).
     package func discovery() async throws -> JSONObject {
-        let base = settings.issuer.dropLast(settings.issuer.hasSuffix("/") ? 1 : 0)
-        let reply = try await send(to: "\(base)/.well-known/openid-configuration")
+        let reply = try await send(to: discoveryURL)
         guard reply.status == 200 else {
             throw ProviderFailure.invalid("the request for the discovery document got status \(reply.status)")
         }

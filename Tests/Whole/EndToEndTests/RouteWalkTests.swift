@@ -24,7 +24,7 @@ import Testing
         "POST /thalweg/v1/events/read",
     ]
     /// Keys of things that belong to no tenant.
-    private static let clusterKeys = ["authorizationKey", "drillKey"]
+    private static let clusterKeys = ["authorizationKey", "drillKey", "invitationKey"]
     /// Bodies that get past the check of their syntax, by the end of the path.
     private static let bodies = [
         "{jobKey}/error": #"{"errorCode":"a"}"#, "{jobKey}": #"{"changeset":{"retries":1}}"#,
@@ -63,6 +63,7 @@ import Testing
         ]
         (keys["collection"], keys["documentId"]) = ("documents", "host")
         keys["typeName"] = "host"
+        keys["invitationKey"] = "1"
         let drill = #"{"scenario":"host","runId":"host"}"#
         keys["drillKey"] = try await root.call("POST", "/thalweg/v1/drills", drill).text("drillKey")
         try await root.call("PUT", "/thalweg/v1/objects/documents/host?tenantId=\(keys["tenantId"] ?? "")", "1")

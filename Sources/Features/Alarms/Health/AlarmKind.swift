@@ -48,6 +48,7 @@ package enum AlarmKind: String, CaseIterable, Sendable {
     case subscriptionFailing = "subscription-failing"
     case lakeStalled = "lake-stalled"
     case objectStore = "object-store"
+    case directoryFailing = "directory-failing"
     case channelFailing = "channel-failing"
     case channelsDiffer = "channels-differ"
     case settingsDiffer = "settings-differ"
@@ -77,6 +78,7 @@ package enum AlarmKind: String, CaseIterable, Sendable {
         case .settingsDiffer, .settingsUnusable: 5_000
         case .retentionUnknown: 3_600_000
         case .recoveryKitStale: 5_000
+        case .directoryFailing: 5_000
         case .nodeAway: 900_000
         case .featureLevel: 3_600_000
         case .levelKept, .runnerOutdated: 2_000
@@ -132,6 +134,7 @@ package enum AlarmKind: String, CaseIterable, Sendable {
         case .subscriptionFailing: "Run 'thalweg subscriptions show', fix the cause, then replay the dead letters."
         case .lakeStalled: "Run 'thalweg lake status', and repair the lake's storage before events expire."
         case .objectStore: "Run 'thalweg objects store' on that node, and check the bucket and its credentials."
+        case .directoryFailing: "Start the directory server, or correct the 'ldap-' settings. Local users can log in."
         case .channelFailing: "Fix the receiver, then try it with 'thalweg alarms test'."
         case .channelsDiffer: "Give every node the same --alarms file and reload them."
         case .settingsDiffer: "Give the nodes the same value, with 'thalweg settings' or 'thalweg cluster setup'."

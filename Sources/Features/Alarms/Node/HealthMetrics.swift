@@ -163,7 +163,7 @@ extension AlarmKind {
         case .nodeDown, .nodeAway, .linkDown, .siteLost, .quorumLost, .noLeader, .singleCopy, .replicaLag: false
         case .oldCopy, .takeover, .workSetAside: false
         case .diskStalled, .diskSpace, .memoryHigh, .clockSkew, .certificateExpiry, .stateMismatch, .fileDamage: false
-        case .clockJump, .levelKept: false
+        case .clockJump, .levelKept, .directoryFailing: false
         case .runnerOutdated: true
         case .featureLevel, .backupOld, .backupLogOld, .incidents, .timersOverdue, .schedulesOverdue, .runsMissed: false
         case .settingsDiffer, .settingsUnusable, .retentionUnknown: false

@@ -1,3 +1,4 @@
+import FeatureKit
 import Gateway
 import HTTPAPI
 import HTTPMessages
@@ -69,7 +70,7 @@ enum AdministrationRoutes {
         Route(
             .DELETE,
             "/thalweg/v1/cluster/members/{nodeId}",
-            "Remove a member",
+            "Remove a member, and revoke the token of the runner that set-up gave its machine",
             needs: .cluster(.updateSystem),
             note: "409 if no majority would be left",
             handler: remove
@@ -212,7 +213,14 @@ enum AdministrationRoutes {
 
     @Sendable
     private static func remove(_ call: Call) async throws -> Response {
-        try await Self.change(.remove(node: try Self.node(call)), call)
+        let node = try Self.node(call)
+        func removal() async throws { _ = try await Self.change(.remove(node: node), call) }
+        if let followUp = call.services[(any RemovalFollowUp).self] {
+            try await followUp.remove(node, call, by: removal)
+        } else {
+            try await removal()
+        }
+        return .done()
     }
 
     @Sendable

@@ -222,8 +222,13 @@ struct ClusterRemoveCommand: AsyncParsableCommand {
                     throw ClientFailure.refused("only one voter would be left; add --force if you want that")
                 }
             }
-            try await session.remove(node)
-            try session.confirm(node, "removed", "node \(node) is removed; stop it, and do not start it again")
+            let access = try await session.remove(node)
+            var fields = JSONFields()
+            fields["nodeId"] = .integer(node.number)
+            fields["result"] = .string("removed")
+            fields["revokedTokens"] = access.member("revokedByRemoval")
+            fields["stillHas"] = access.member("items")
+            try session.show(fields.value) { ["node \(node) is removed; stop it, and do not start it again"] }
         }
     }
 }

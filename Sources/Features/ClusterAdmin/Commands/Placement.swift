@@ -159,7 +159,29 @@ extension Session {
     }
 
     /// Removes a member, which the cluster postpones while replicas move off it.
-    func remove(_ node: NodeArgument) async throws { try await pursue(.removeMember(node), "removing node \(node)") }
+    ///
+    /// - Returns: what its machine has; null if the server is too old to tell.
+    @discardableResult
+    func remove(_ node: NodeArgument) async throws -> JSONValue {
+        let path = "/cluster/members/\(node)/access"
+        var access = JSONValue.null
+        do {
+            access = try await connection.send(request(.get, path: path, nil, about: "node \(node)"))
+        } catch let failure as ClientFailure where failure.status == 404 {
+            // Release 0.4.0 lacks the route, and revokes nothing.
+            Console.note("Warning: this server revokes no token of node \(node). See: thalweg tokens list")
+        }
+        try await pursue(.removeMember(node), "removing node \(node)")
+        guard !isJSON else { return access }
+        var lines = (access.member("revokedByRemoval")?.arrayValue ?? []).map {
+            "Revoked the token \($0.stringValue ?? "") of its runner."
+        }
+        let items = access.member("items")?.arrayValue ?? []
+        if !items.isEmpty { lines.append("If the machine of node \(node) may be in wrong hands, it still has:") }
+        lines += items.flatMap { ["  - \($0.text("description"))", "    Fix: \($0.text("remedy"))"] }
+        for line in lines { Console.note(TerminalText.sanitized(line)) }
+        return access
+    }
 
     /// Repeats a change for as long as the cluster is still copying data for it, and shows how far it is.
     func pursue(_ request: APIRequest, _ purpose: String) async throws {

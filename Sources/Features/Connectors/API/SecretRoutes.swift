@@ -72,15 +72,6 @@ enum SecretRoutes {
     }
 }
 
-extension SecretRecord {
-    /// A value decrypts only with the settings that it was saved with, even for somebody who can change the data
-    /// folder.
-    fileprivate var context: [UInt8] {
-        let lists = [["secret", tenantID, name], hosts, processes]
-        return JSONValue.array(lists.map { .array($0.map { .string($0) }) }).serialized()
-    }
-}
-
 extension Call {
     /// A secret that a deployed model names. Nil if it does not exist, or is not for this process.
     func secret(_ name: String, tenantID: String, processID: String) async throws -> (value: String, hosts: [String])? {

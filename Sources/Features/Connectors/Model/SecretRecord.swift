@@ -1,4 +1,5 @@
 package import Identifiers
+import JSON
 package import Records
 package import StateMachine
 
@@ -46,6 +47,15 @@ package struct SecretRecord: Record, Hashable {
     }
 }
 
+extension SecretRecord {
+    /// A value decrypts only with the settings that it was saved with, even for somebody who can change the data
+    /// folder.
+    package var context: [UInt8] {
+        let lists = [["secret", tenantID, name], hosts, processes]
+        return JSONValue.array(lists.map { .array($0.map { .string($0) }) }).serialized()
+    }
+}
+
 extension View {
     package static let secret = View(
         "secret",
@@ -65,12 +75,12 @@ extension View {
     )
 }
 
-struct SecretSaved: ReplacesRow {
-    static let number: UInt64 = 3_200
-    static let since: FeatureLevel = 2
-    var row: SecretRecord
-    init(_ row: SecretRecord) { self.row = row }
-    func apply(to state: any GroupState) throws { try state.rows(SecretRecord.self).put(row) }
+package struct SecretSaved: ReplacesRow {
+    package static let number: UInt64 = 3_200
+    package static let since: FeatureLevel = 2
+    package var row: SecretRecord
+    package init(_ row: SecretRecord) { self.row = row }
+    package func apply(to state: any GroupState) throws { try state.rows(SecretRecord.self).put(row) }
 }
 
 struct SecretRemoved: RemovesRow {

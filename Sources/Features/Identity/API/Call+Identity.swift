@@ -68,6 +68,17 @@ extension Call {
         return token
     }
 
+    /// Revokes tokens on the node's own authority, and waits until that is in effect. One that is gone is no error.
+    package func revokeTokens(_ tokenIDs: [String]) async throws {
+        for tokenID in tokenIDs {
+            let answer = try await self.submitAsNode(ChangeIdentity.revoke(tokenID: tokenID))
+            if case .rejected(let rejection) = answer, rejection.code != .notFound {
+                throw Call.rejected(rejection, ChangeIdentity.name)
+            }
+        }
+        _ = try await self.identities().spread()
+    }
+
     /// For a change of a user's password or tokens. Changing one's own requires the password, so that a stolen token or
     /// cookie cannot obtain a credential that outlasts it.
     func authorize(account username: String) throws {

@@ -302,7 +302,15 @@ struct Members: ParsableArguments {
         for (kind, member) in self.all {
             let request = APIRequest(method, "\(noun)s", id, "\(kind)s", member, about: "\(noun) \(id)")
             let text = method == .put ? "added \(kind) \(member) to" : "removed \(kind) \(member) from"
-            try await session.change(request, saying: "\(text) \(noun) \(id)")
+            do {
+                try await session.change(request, saying: "\(text) \(noun) \(id)")
+            } catch let failure as ClientFailure
+                where failure.status == 409 && id == "<default>" && failure.message.contains("already")
+            {
+                // The cluster adds its runners' account by itself, and scripts for earlier releases still do.
+                let result = "\(kind) \(member) is in \(noun) \(id) already"
+                try session.show(JSONFields(texts: ["result": result]).value) { [TerminalText.sanitized(result)] }
+            }
         }
     }
 }

@@ -5,12 +5,12 @@ import JSON
 struct AdminCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "admin",
-        abstract: "Create the first administrator.",
+        abstract: "Create the first administrator, or reset a lost password.",
         discussion: """
             Example:
               thalweg admin init ada
             """,
-        subcommands: [Init.self]
+        subcommands: [Init.self, ResetPasswordCommand.self]
     )
 
     struct Init: AsyncParsableCommand {

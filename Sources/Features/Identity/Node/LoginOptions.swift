@@ -140,11 +140,6 @@ package struct LoginOptions: ParsableArguments {
         settings.signOn = try signOn(logger)
         settings.directory = directory.map { DirectoryLogin($0, logger: logger) }
         let gate = Gatekeeper(settings, identities: identities, commands: node.commands, logger: logger)
-        Task { [directory = settings.directory] in
-            for problem in await directory?.problems().each ?? [] {
-                logger.warning("cannot use the directory", metadata: ["error": "\(problem)"])
-            }
-        }
         let path = "\(node.folder.path)/\(Self.setupTokenFile)"
         unlink(path)
         guard !identities.lastKnown.isSetUp else { return gate }
@@ -155,6 +150,13 @@ package struct LoginOptions: ParsableArguments {
         }
         logger.notice("no administrator exists; create one", metadata: ["command": "\(command)"])
         return gate
+    }
+
+    /// Asks the identity provider for its keys. Nil if that works, or if there is none.
+    package func tryProvider() async -> (text: String, isRefusal: Bool)? {
+        guard let settings = provider(for: oidcAudience ?? oidcClientId) else { return nil }
+        let silent = Logger(level: .critical) { _ in }
+        return await IdentityProvider(settings, logger: silent).trial(needsDiscovery: oidcClientId != nil)
     }
 
     private func signOn(_ logger: Logger) throws -> SingleSignOn? {

@@ -32,7 +32,7 @@ package struct LakeOptions: ParsableArguments, Sendable {
         help: .setting(
             "How long rows are kept, in whole days: 1d or more. Default: for ever.",
             valueName: "duration",
-            .agreedInSite
+            .agreedInSite.deleting("the lake's rows")
         )
     )
     var lakeRetention: String?

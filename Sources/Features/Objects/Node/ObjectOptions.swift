@@ -23,7 +23,7 @@ package struct ObjectOptions: ParsableArguments, Sendable {
         help: .setting(
             "How long a deleted object stays in that store at least. Older backups extend it. Default: 7d.",
             valueName: "duration",
-            .retention(with: "object-store")
+            .retention(with: "object-store").deleting("the copies of deleted objects")
         )
     )
     var objectStoreKeep: String?

@@ -121,7 +121,7 @@ enum ConnectionRoutes {
         if !form.secrets.isEmpty {
             row.sealed = try call.secretBox().seal(
                 JSONValue.object(form.secrets).serialized(),
-                context: context(of: row)
+                context: row.context
             )
         }
         return row
@@ -198,7 +198,7 @@ enum ConnectionRoutes {
     private static func opened(_ row: ConnectionRecord, _ call: Call) throws -> JSONValue {
         guard
             let secrets = row.sealed.isEmpty
-                ? Array("{}".utf8) : try call.secretBox().open(row.sealed, context: context(of: row))
+                ? Array("{}".utf8) : try call.secretBox().open(row.sealed, context: row.context)
         else {
             throw Problem.secretsKey("The connection '\(row.name)' was saved with a different secrets key")
         }
@@ -206,12 +206,6 @@ enum ConnectionRoutes {
             "name": .string(row.name), "type": .string(row.type), "settings": try JSONParser.parse(row.settings),
             "secrets": try JSONParser.parse(secrets),
         ])
-    }
-
-    /// Secrets open only beside what they were saved with, even for somebody who can change the data folder.
-    private static func context(of row: ConnectionRecord) -> [UInt8] {
-        JSONValue.array(([row.tenantID, row.name, row.type] + row.processes).map { .string($0) }).serialized()
-            + row.settings
     }
 }
 

@@ -1,4 +1,5 @@
 package import Identifiers
+import JSON
 import ProcessEngine
 package import Records
 package import StateMachine
@@ -25,6 +26,11 @@ package struct ConnectionRecord: Hashable, Sendable {
     package func refusal(of processID: String) -> String? {
         guard !processes.isEmpty, !processes.contains(processID) else { return nil }
         return "The process '\(processID)' may not use the connection '\(name)'. Add it to the connection's processes"
+    }
+
+    /// Secrets open only beside what they were saved with, even for somebody who can change the data folder.
+    package var context: [UInt8] {
+        JSONValue.array(([tenantID, name, type] + processes).map { .string($0) }).serialized() + settings
     }
 
     package static func isName(_ text: String) -> Bool { JobConnections.isName(text) }
@@ -79,11 +85,11 @@ extension View {
     )
 }
 
-struct ConnectionSaved: ReplacesRow {
-    static let number: UInt64 = 1_610
-    var row: ConnectionRecord
-    init(_ row: ConnectionRecord) { self.row = row }
-    func apply(to state: any GroupState) throws { try state.rows(ConnectionRecord.self).put(row) }
+package struct ConnectionSaved: ReplacesRow {
+    package static let number: UInt64 = 1_610
+    package var row: ConnectionRecord
+    package init(_ row: ConnectionRecord) { self.row = row }
+    package func apply(to state: any GroupState) throws { try state.rows(ConnectionRecord.self).put(row) }
 }
 
 struct ConnectionRemoved: RemovesRow {

@@ -21,7 +21,11 @@ package struct JobLogOptions: ParsableArguments, Sendable {
     static let defaultMegabytes = 4_096
 
     @Option(
-        help: .setting("Disk space for complete job logs on this node, compressed.", valueName: "number", .remembered())
+        help: .setting(
+            "Disk space for complete job logs on this node, compressed.",
+            valueName: "number",
+            .remembered().deleting("job logs")
+        )
     )
     var jobLogMegabytes = Self.defaultMegabytes
 

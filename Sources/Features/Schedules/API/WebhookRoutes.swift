@@ -42,12 +42,8 @@ enum WebhookRoutes {
         else { throw .invalid("'webhook.secret' must be '\(secretPrefix)' followed by 24 to 64 bytes in Base64") }
         definition.set("webhook", .object(webhook))
         // The same request must make the same command, to be found unchanged or to match its receipt.
-        let sealed = try call.secretBox().seal(secret, context: context(of: target), isRepeatable: true)
+        let sealed = try call.secretBox().seal(secret, context: target.secretContext, isRepeatable: true)
         return (JSONValue.object(definition).serialized(), Array(sealed.utf8))
-    }
-
-    private static func context(of webhook: ScheduleAddress) -> [UInt8] {
-        JSONValue(members: ["webhook": .string(webhook.name), "tenantId": .string(webhook.tenantID)]).serialized()
     }
 
     /// The webhook's secret, stored and decrypted. Both are empty if it has none.
@@ -59,7 +55,7 @@ enum WebhookRoutes {
         }
         guard !sealed.isEmpty else { return ([], []) }
         let text = String(decoding: sealed, as: UTF8.self)
-        guard let key = try call.secretBox().open(text, context: context(of: webhook)) else {
+        guard let key = try call.secretBox().open(text, context: webhook.secretContext) else {
             throw Problem.secretsKey("The webhook's secret was saved with a different secrets key")
         }
         return (sealed, key)
@@ -94,10 +90,20 @@ enum WebhookRoutes {
         }
         try await call.checkQuotas(ofWebhookIn: command.target.tenantID)
         // Without an `Idempotency-Key`, so that an external sender cannot match the receipt of another request.
-        let delivery = Command(command, by: Requester(subject: "webhook:\(command.target.name)"))
-        guard let answer = try await call.submitFurther(delivery).as(ScheduleAnswer.self) else {
-            throw Call.unexpectedAnswer(DeliverWebhook.name)
+        let sender = Requester(subject: "webhook:\(command.target.name)")
+        let result: Answer
+        do {
+            result = try await call.submitFurther(Command(command, by: sender))
+        } catch let problem {
+            guard problem.status == 403 else { throw problem }
+            // A rotation of the secrets key may just have encrypted the same secret anew.
+            let now = try await secret(of: command.target, call)
+            guard now.sealed != sealed, command.verify(signatures, key: now.key, sealed: now.sealed) else {
+                throw problem
+            }
+            result = try await call.submitFurther(Command(command, by: sender))
         }
+        guard let answer = result.as(ScheduleAnswer.self) else { throw Call.unexpectedAnswer(DeliverWebhook.name) }
         return .json(JSONValue(members: ["result": .string(answer.outcome.word)]))
     }
 }

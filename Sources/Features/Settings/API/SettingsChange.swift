@@ -2,6 +2,7 @@ import Authentication
 import CommandParsing
 import FeatureKit
 import HTTPAPI
+import PEM
 import SettingLayers
 
 /// A request to change settings, with everything checked that needs no node.
@@ -41,7 +42,17 @@ struct SettingsChange {
         switch declaration.traits.form {
         case .value:
             if let rule = Self.brokenRule(value, of: declaration) { throw Problem.invalid("'\(name)' \(rule)") }
-        case .file: break
+            // Nodes of release 0.4.0 know no years.
+            if declaration.traits.deletes != nil, value.hasSuffix("y"), let duration = Duration(option: value) {
+                entry.values = ["\(duration.components.seconds / 86_400)d"]
+            }
+        case .file:
+            guard name.hasSuffix("ca-file") else { break }
+            do {
+                try PEMText(Array(value.utf8), named: "the file for '\(name)'").checkCertificates()
+            } catch {
+                throw Problem.invalid(error.description)
+            }
         case .secretFile:
             entry.values = [try call.secretBox().seal(Array(value.utf8), context: entry.context, isRepeatable: true)]
         }
@@ -73,6 +84,10 @@ struct SettingsChange {
         }
         return value.contains("@") ? "must not have credentials in its URL, because it is stored unencrypted" : nil
     }
+
+    /// Of what is set or unset.
+    var names: [String] { entries.map(\.name) + removed }
+    var turnsOnTenants: Bool { entries.contains { $0.name == "multi-tenancy" && $0.values == ["true"] } }
 
     /// The next version of the settings.
     func applied(to current: StoredSettings) throws -> StoredSettings {

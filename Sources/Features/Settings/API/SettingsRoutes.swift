@@ -25,7 +25,9 @@ enum SettingsRoutes {
     ]
     private static let list: Shape = [
         "items": [item], "nodes": [["nodeId": .node, "site problem": .text.orNull, "isReachable": .boolean]],
+        "warnings? deletions?": [.text],
     ]
+    private static let request: Shape = ["set?": [["name value": .text]], "unset?": [.text], "site?": .name]
 
     static let routes: [Route] = [
         Route(.GET, path, "List the settings, and each node's values in force", needs: .administrator, gives: list) {
@@ -36,20 +38,46 @@ enum SettingsRoutes {
             path,
             "Set and unset settings, for all nodes or for one site",
             needs: .administrator,
-            takes: ["set?": [["name value": .text]], "unset?": [.text], "site?": .name],
+            takes: request,
             gives: list,
-            note: "For an option that names a file, `value` is the content",
-            handler: change
-        ),
+            note: "For an option that names a file, `value` is the content. 400 if a node's trial of it fails"
+        ) { call in
+            let notes = try await change(call, isTrial: false)
+            return try await overview(try keeper(of: call), notes)
+        },
+        Route(
+            .POST,
+            path + "/check",
+            "Try a change of settings without saving it",
+            needs: .administrator,
+            audit: .cluster.readOnly,
+            takes: request,
+            gives: ["warnings deletions": [.text]],
+            note: "`deletions` says what a shorter retention would delete"
+        ) {
+            .json(.object(try await change($0, isTrial: true).object))
+        },
     ]
 
-    private static func keeper(of call: Call) throws -> SettingsKeeper {
+    static func keeper(of call: Call) throws -> SettingsKeeper {
         guard let keeper = call.services[SettingsKeeper.self] else { throw Problem.unsupported("Keeping settings") }
         return keeper
     }
 
-    @Sendable
-    private static func change(_ call: Call) async throws -> Response {
+    /// What an administrator should know of a change that is not refused.
+    private struct Notes {
+        var warnings: [String] = []
+        var deletions: [String] = []
+
+        var object: JSONObject {
+            var object = JSONObject()
+            object.set("warnings", .array(warnings.map { .string($0) }))
+            object.set("deletions", .array(deletions.map { .string($0) }))
+            return object
+        }
+    }
+
+    private static func change(_ call: Call, isTrial: Bool) async throws -> Notes {
         let keeper = try keeper(of: call)
         let change = try SettingsChange(call, layers: keeper.local.layers)
         call.note?.set(entity: "settings")
@@ -59,24 +87,52 @@ enum SettingsRoutes {
         {
             throw Problem.invalid("No node is at the site \(Problem.quoted(site)). See 'thalweg cluster status'")
         }
+        let current = try await current(keeper)
+        let next = try change.applied(to: current)
+        guard next.entries != current.entries else { return Notes() }
+        guard try next.json().count < SettingsFolder.byteLimit else {
+            throw Problem.invalid("All settings together must be smaller than 1 MiB. Unset some")
+        }
+        let answers = await keeper.askAll(
+            SettingsQuestion(
+                isFresh: true,
+                candidate: next,
+                changed: change.entries,
+                names: change.names,
+                site: change.site
+            )
+        )
+        try refuse(change, for: answers)
+        var notes = Notes(warnings: merged(answers, \.warnings), deletions: merged(answers, \.deletions))
+        if change.turnsOnTenants { notes.warnings += try await call.prepareTenants(isTrial: isTrial) }
+        guard !isTrial else { return notes }
+        try await save(next, call)
+        keeper.node.logger.notice("changed the cluster's settings", metadata: ["change": "\(change.description)"])
+        return notes
+    }
+
+    static func current(_ keeper: SettingsKeeper) async throws -> StoredSettings {
         guard await keeper.catchUp() else {
             let detail = "This node has not caught up with a leader of group 0. See 'thalweg cluster status'"
             throw Problem(status: 503, title: "UNAVAILABLE", detail: detail)
         }
-        let current = keeper.committed.latest
-        let next = try change.applied(to: current)
-        guard next.entries != current.entries else { return try await overview(keeper) }
-        let document = try next.json()
-        guard document.count < SettingsFolder.byteLimit else {
-            throw Problem.invalid("All settings together must be smaller than 1 MiB. Unset some")
+        return keeper.committed.latest
+    }
+
+    static func save(_ settings: StoredSettings, _ call: Call) async throws {
+        let document = String(decoding: try settings.json(), as: UTF8.self)
+        _ = try await call.submitFurther(Command(SaveSettings(document, version: settings.version)))
+    }
+
+    /// Each text once, and with its nodes unless all have it.
+    private static func merged(
+        _ answers: [UInt64: SettingsQuestion.Answer],
+        _ texts: (SettingsQuestion.Answer) -> [String]?
+    ) -> [String] {
+        Set(answers.values.flatMap { texts($0) ?? [] }).sorted().map { text in
+            let nodes = answers.filter { texts($0.value)?.contains(text) == true }.keys.sorted().map { String($0) }
+            return nodes.count == answers.count ? text : "on node \(nodes.joined(separator: ", ")): \(text)"
         }
-        let question = SettingsQuestion(isFresh: true, candidate: next, changed: change.entries)
-        try refuse(change, for: await keeper.askAll(question))
-        _ = try await call.submitFurther(
-            Command(SaveSettings(String(decoding: document, as: UTF8.self), version: next.version))
-        )
-        keeper.node.logger.notice("changed the cluster's settings", metadata: ["change": "\(change.description)"])
-        return try await overview(keeper)
     }
 
     private static func refuse(_ change: SettingsChange, for answers: [UInt64: SettingsQuestion.Answer]) throws {
@@ -92,7 +148,7 @@ enum SettingsRoutes {
         throw Problem.invalid("Nothing was saved, because node \(node) could not start with it: \(reason)")
     }
 
-    private static func overview(_ keeper: SettingsKeeper) async throws -> Response {
+    private static func overview(_ keeper: SettingsKeeper, _ notes: Notes? = nil) async throws -> Response {
         let reports = await keeper.askAll(SettingsQuestion(isFresh: true)).mapValues(\.report)
         let layers = keeper.local.layers
         // Without a quorum, the replica may be behind the copy.
@@ -106,7 +162,10 @@ enum SettingsRoutes {
             ])
         }
         let items = layers.declarations.sorted { $0.name < $1.name }.map { item($0, in: stored, reports) }
-        return .json(JSONValue(members: ["items": .array(items), "nodes": .array(nodes)]))
+        var result = notes?.object ?? JSONObject()
+        result.set("items", .array(items))
+        result.set("nodes", .array(nodes))
+        return .json(.object(result))
     }
 
     private static func item(_ setting: SettingDeclaration, in stored: StoredSettings, _ reports: [UInt64: NodeReport])

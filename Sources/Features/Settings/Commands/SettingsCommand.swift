@@ -1,5 +1,6 @@
 import CommandLineClient
 package import CommandParsing
+import Glibc
 import JSON
 import ProcessKit
 import RestartCommands
@@ -46,7 +47,7 @@ package struct SettingsCommand: AsyncParsableCommand {
     struct Set: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "set",
-            abstract: "Set options, once the nodes that can be reached have checked them.",
+            abstract: "Set options, once the nodes that can be reached have tried them.",
             discussion: """
                 A flag takes true or false. For an option that names a file, the cluster stores the content of that \
                 file on this machine. Options that belong together go into one command, and a repeatable option is \
@@ -89,7 +90,7 @@ package struct SettingsCommand: AsyncParsableCommand {
                 )
                 var turns = restart ? await RestartInTurn(session, restartOptions) : nil
                 try await turns?.requireCheck()
-                var answer = try await session.settings(.patch, body.value)
+                var answer = try await session.changeSettings(body.value)
                 var lines = SettingsList(answer).outcome(of: "set", pairs.map(\.name), site: site)
                 if let turns, SettingsList(answer).needsRestart {
                     for line in lines { try turns.say(line) }
@@ -128,7 +129,7 @@ package struct SettingsCommand: AsyncParsableCommand {
             try await common.perform { session in
                 var body = JSONFields(texts: ["site": site])
                 body["unset"] = .array(names.map { .string($0) })
-                let answer = try await session.settings(.patch, body.value)
+                let answer = try await session.changeSettings(body.value)
                 try session.show(answer) { SettingsList(answer).outcome(of: "unset", names, site: site) }
             }
         }
@@ -137,6 +138,40 @@ package struct SettingsCommand: AsyncParsableCommand {
 
 extension Session {
     fileprivate func settings(_ method: APIRequest.Method, _ body: JSONValue?) async throws -> JSONValue {
-        try await connection.send(request(method, path: "/settings", body, about: "the settings"))
+        try await settings(method, path: "/settings", body)
+    }
+
+    private func settings(_ method: APIRequest.Method, path: String, _ body: JSONValue?) async throws -> JSONValue {
+        var request = request(method, path: path, body, about: "the settings")
+        guard body != nil else { return try await connection.send(request) }
+        request.timeout = .seconds(120)
+        return try await withProgress({ "the nodes are trying the settings" }) { [request] in
+            try await connection.send(request)
+        }
+    }
+
+    /// At a terminal, asks before a change that deletes data.
+    fileprivate func changeSettings(_ body: JSONValue) async throws -> JSONValue {
+        var shown: [String] = []
+        func warn(of list: String, in answer: JSONValue) {
+            for text in (answer.member(list)?.arrayValue ?? []).compactMap(\.stringValue) where !shown.contains(text) {
+                shown.append(text)
+                Console.note("Warning: " + TerminalText.sanitized(text))
+            }
+        }
+        // A script that is started from a terminal mostly has its output redirected.
+        if !isJSON, [STDIN_FILENO, STDOUT_FILENO, STDERR_FILENO].allSatisfy({ isatty($0) == 1 }) {
+            do {
+                warn(of: "deletions", in: try await settings(.post, path: "/settings/check", body))
+            } catch let failure as ClientFailure where failure.status == 404 {
+                // Release 0.4.0 lacks the route.
+            }
+            guard shown.isEmpty || Console.answer(to: "Save it? (yes/no) ") == "yes" else {
+                throw ClientFailure.refused("nothing was saved")
+            }
+        }
+        let answer = try await settings(.patch, body)
+        if !isJSON { for list in ["deletions", "warnings"] { warn(of: list, in: answer) } }
+        return answer
     }
 }

@@ -1,5 +1,7 @@
+import Authentication
 import CommandParsing
 import FeatureKit
+import Gateway
 import Glibc
 import Logs
 import Node
@@ -48,7 +50,7 @@ final class LocalSettings: Sendable {
         if host.start.layers.remembered.isFromSetup {
             report.claimDuties(layers.values, isVoter: node.isVoter)
         }
-        report.claim(host.secretsKeyID, as: "secrets-key-file")
+        report.claim(node.configuration.options[SecretBox.self]?.keyID, as: "secrets-key-file")
         if let backups = node.configuration.backups {
             report.claim(backups.keys.first?.id, as: "backup-key-file", scope: backups.directory)
         }
@@ -84,6 +86,24 @@ final class LocalSettings: Sendable {
             throw NodeFailure("Cannot write to '\(value.words.joined())': \(reason). Create or mount that folder.")
         }
         return opened
+    }
+
+    /// Tries the named settings. The checks of a start come after the folders, whose findings explain more.
+    func trial(of names: [String], in next: OptionLayers) async -> SettingsTrial {
+        let data = node.folder.path
+        var trial = (try? await offload { SettingsTrial(folders: names, of: next, data: data) }) ?? SettingsTrial()
+        guard trial.refusals.isEmpty else { return trial }
+        do {
+            let opened = try await offload { try self.check(next) }
+            try await host.tryServices(opened, names, &trial)
+        } catch {
+            trial.refusals.append("\(error)")
+        }
+        return trial
+    }
+
+    func deletions(by names: [String], in next: OptionLayers) -> [String] {
+        next.deletions(by: names, after: state.withLock { $0.inForce })
     }
 
     /// Takes the settings into the copy, or notes why not.
@@ -131,8 +151,12 @@ final class LocalSettings: Sendable {
     /// Puts those settings in force that need no restart.
     private func reloadFiles(from opened: OpenedOptions, _ layers: OptionLayers) throws {
         let (inForce, reload) = state.withLock { ($0.inForce, $0.reload) }
-        guard let reload else { return }
         let values = layers.values
+        // After a rotation of the secrets key, the same content has another ciphertext.
+        for (name, content) in host.start.opened.contents where layers[name]?.traits.blank == nil {
+            if opened.contents[name] == content { state.withLock { $0.inForce[name] = values[name] } }
+        }
+        guard let reload else { return }
         for (name, file) in host.start.opened.files where layers[name]?.traits.blank != nil {
             guard values[name] != inForce[name], let content = opened.contents[name] else { continue }
             try file.replace(with: content)

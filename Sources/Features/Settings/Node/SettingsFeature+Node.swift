@@ -9,18 +9,20 @@ package import SettingLayers
 /// What `serve` hands to the node about its own options.
 package struct SettingsHost: Sendable {
     let start: StartSettings
-    /// Names the key that secrets are encrypted with, without revealing it.
-    let secretsKeyID: String?
     /// Throws a message unless the server could start with these layers.
     let check: @Sendable (OptionLayers) throws -> OpenedOptions
+    let tryServices: ServiceTrial
+
+    /// Uses the outside services that the named settings concern, and changes nothing in them.
+    package typealias ServiceTrial = @Sendable (OpenedOptions, [String], inout SettingsTrial) async throws -> Void
 
     package init(
         _ start: StartSettings,
-        secretsKeyID: String?,
+        tryServices: @escaping ServiceTrial,
         check: @escaping @Sendable (OptionLayers) throws -> OpenedOptions
     ) {
         self.start = start
-        self.secretsKeyID = secretsKeyID
+        self.tryServices = tryServices
         self.check = check
     }
 }

@@ -15,6 +15,8 @@ import Synchronization
 final class SettingsKeeper: Sendable {
     private static let roundInterval = Duration.seconds(3)
     private static let answerTimeout = Duration.seconds(5)
+    /// Outside services have several timeouts of five seconds.
+    private static let trialTimeout = Duration.seconds(60)
 
     private struct State {
         /// Whether the copy was compared with the cluster's settings since the start.
@@ -63,20 +65,20 @@ final class SettingsKeeper: Sendable {
         guard let candidate = question.candidate, !local.awaitsCopy else { return answer }
         var layers = local.layers
         layers.stored = candidate
-        answer.objection = await objection(to: layers)
+        let names = question.site == nil || question.site == layers.site ? question.names ?? [] : []
         let values = layers.values
-        layers.trial = question.changed.filter { values[$0.name]?.entry != $0 }
-        if !layers.trial.isEmpty { answer.trialObjection = await objection(to: layers) }
-        return answer
-    }
-
-    private func objection(to layers: OptionLayers) async -> String? {
-        do {
-            try await offload { [local] in _ = try local.check(layers) }
-            return nil
-        } catch {
-            return "\(error)"
+        let overridden = question.changed.filter { values[$0.name]?.entry != $0 }
+        answer.deletions = local.deletions(by: names, in: layers)
+        // Once only, since a directory counts wrong passwords.
+        var trial = await local.trial(of: overridden.isEmpty ? names : [], in: layers)
+        answer.objection = trial.refusals.first
+        if !overridden.isEmpty {
+            layers.trial = overridden
+            trial = await local.trial(of: names, in: layers)
+            answer.trialObjection = trial.refusals.first
         }
+        answer.warnings = trial.warnings
+        return answer
     }
 
     /// The answers of this node and of the members that can be reached.
@@ -94,11 +96,14 @@ final class SettingsKeeper: Sendable {
     {
         guard let link = node.link else { return [:] }
         let payload = question.encoded()
+        let timeout =
+            question.names?.contains(where: SettingsTrial.concernsService) == true
+            ? Self.trialTimeout : Self.answerTimeout
         return await withTaskGroup(of: [UInt64: SettingsQuestion.Answer?].self) { tasks in
             for peer in link.reach.connected where isAsked(peer) {
                 tasks.addTask {
                     do {
-                        let bytes = try await link.request(payload, to: peer, timeout: Self.answerTimeout)
+                        let bytes = try await link.request(payload, to: peer, timeout: timeout)
                         return [peer.rawValue: try SettingsQuestion.Answer(json: bytes)]
                     } catch {
                         return await link.isRefusalOfEarlierRelease(error, by: peer) ? [peer.rawValue: nil] : [:]

@@ -13,6 +13,9 @@ struct SettingsQuestion: Codable, Sendable {
         var objection: String?
         /// Why it could not if the changed values overrode its own.
         var trialObjection: String?
+        /// Of the trial, and what the candidate would delete. Nil from release 0.4.0.
+        var warnings: [String]?
+        var deletions: [String]?
     }
 
     /// Whether the node first takes over all that is committed.
@@ -22,6 +25,9 @@ struct SettingsQuestion: Codable, Sendable {
     var candidate: StoredSettings?
     /// Those of the candidate's entries that are new.
     var changed: [StoredSettings.Entry] = []
+    /// The settings that are set or unset, which the nodes of `site` try. Nil from release 0.4.0.
+    var names: [String]?
+    var site: String?
 }
 
 extension SettingsQuestion: PeerRequest {

@@ -26,7 +26,7 @@ enum JoinRoutes {
                 "nodes?": .integer(in: 1...Int64(Invite.nodeLimit)),
                 "expiresInSeconds?": .integer(in: 1...Invite.longestSeconds),
             ],
-            gives: ["token": .text, "nodes expiresInSeconds": .integer],
+            gives: ["token": .text, "invitationKey": .key, "nodes expiresInSeconds": .integer],
             handler: invite
         ),
         Route(
@@ -55,14 +55,18 @@ enum JoinRoutes {
         try call.requireFullLogin()
         let secret = SecretHash.randomText(bytes: 16)
         let user = call.access?.subject ?? ""
-        let invite = Invite(
+        var invite = Invite(
             secretDigest: digest(keeper.settings.clusterID, secret),
             nodes: nodes,
             seconds: seconds,
             by: user
         )
+        if await InvitationRoutes.knowsIssuers(call) { invite.issuer = call.issuer }
         // Without the idempotency key, since a repeated request has another secret.
-        if case .made(let key, _) = try await call.submitFurther(Command(invite)) { call.note?.set(entity: "\(key)") }
+        guard case .made(let key, _) = try await call.submitFurther(Command(invite)) else {
+            throw Call.unexpectedAnswer(Invite.name)
+        }
+        call.note?.set(entity: "\(key)")
         call.note?.set(description: "invitation for \(nodes) nodes, valid for \(seconds) s")
         let host = keeper.settings.address.description.dropLast(":\(keeper.settings.address.port)".count)
         let port = await call.backend.status.clusterStatus().port
@@ -75,6 +79,7 @@ enum JoinRoutes {
         )
         return .object { writer in
             writer.member("token", token.text)
+            writer.member("invitationKey", "\(key)")
             writer.member("nodes", Int64(nodes))
             writer.member("expiresInSeconds", seconds)
         }
@@ -90,6 +95,7 @@ enum JoinRoutes {
         guard !members.isEmpty, !members.contains(where: \.address.isEmpty) else {
             throw Problem(status: 503, title: "UNAVAILABLE", detail: "This node is still starting. Try again")
         }
+        try await InvitationRoutes.checkIssuer(of: digest(clusterID, newcomer.secret), call)
         var command = AdmitNode(
             secretDigest: digest(clusterID, newcomer.secret),
             attemptDigest: digest(newcomer.attempt, newcomer.address),
@@ -103,10 +109,18 @@ enum JoinRoutes {
         let node = UInt64(admitted.nodeID)
         let replaced = newcomer.replaces.map { ", in place of node \($0)" }.joined()
         call.note?.set(actor: "invitation:\(admitted.invitationKey)")
-        call.note?.set(description: "node \(node) at \(newcomer.address)\(replaced), invited by \(admitted.invitedBy)")
+        let description = "node \(node) at \(newcomer.address)\(replaced), invited by \(admitted.invitedBy)"
+        // Last, since a removal describes itself too.
+        defer { call.note?.set(description: description) }
         let status = await call.backend.status.clusterStatus()
         let groups = max(1, status.groups.count { $0.group != .cluster })
         let peer = try await keeper.options(forReplacing: newcomer.replaces, among: members)
+        var warnings: [String] = []
+        for lost in newcomer.replaces {
+            warnings += try await MachineAccess(of: lost, call).lasting.map {
+                "The machine of node \(lost) still has \($0.description). If it may be in wrong hands: \($0.remedy)"
+            }
+        }
         // With one group, a standby node is a learner like any other.
         try await enter(newcomer, as: node, among: members, isPlacedStandby: newcomer.isStandby && groups > 1, call)
         var welcome = Welcome(
@@ -118,8 +132,10 @@ enum JoinRoutes {
             keys: await keeper.keys
         )
         welcome.peer = peer
+        welcome.warnings = warnings
         if newcomer.hasRunner {
-            welcome.runnerToken = try await call.issueToken(for: Welcome.runnerAccount, named: "runner of node \(node)")
+            let name = MachineToken.name(for: Welcome.runnerAccount, on: node)
+            welcome.runnerToken = try await call.issueToken(for: Welcome.runnerAccount, named: name)
         }
         call.note?.set(entity: "\(node)")
         return try .keys(welcome)
@@ -135,12 +151,15 @@ enum JoinRoutes {
     ) async throws {
         let administration = call.backend.administration
         let timeout = call.limits.administrationTimeout
-        for member in members where newcomer.replaces.contains(member.node) {
-            try check(
-                member.isConnected
-                    ? .impossible(reason: Newcomer.stillConnected(member.node))
-                    : await administration.change(.remove(node: member.node), timeout: timeout)
-            )
+        for lost in newcomer.replaces {
+            try await call.keeper().remove(lost, call) {
+                guard let member = members.first(where: { $0.node == lost }) else { return }
+                try check(
+                    member.isConnected
+                        ? .impossible(reason: Newcomer.stillConnected(lost))
+                        : await administration.change(.remove(node: lost), timeout: timeout)
+                )
+            }
         }
         // An interrupted attempt may have added it to only some of the groups.
         if members.first(where: { $0.node == node })?.role ?? "none" == "none" {

@@ -225,6 +225,7 @@ struct Formatting {
             )
         }
         self.welcome = welcome
+        warnings += welcome.warnings ?? []
     }
 
     private func askAdmission(_ token: JoinToken, attempt: String) async throws -> Welcome {

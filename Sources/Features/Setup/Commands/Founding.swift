@@ -128,7 +128,10 @@ struct Founding {
         guard !changes.isEmpty else { return }
         var body = JSONFields()
         body["set"] = .array(changes)
-        try await send(Self.settingsRequest(.patch, body), as: login)
+        var request = Self.settingsRequest(.patch, body)
+        request.timeout = .seconds(120)
+        let warnings = try await send(request, as: login)["warnings"].arrayValue ?? []
+        for text in warnings.compactMap(\.stringValue) { setup.note("Warning: " + TerminalText.sanitized(text)) }
     }
 
     private static func settingsRequest(_ method: APIRequest.Method, _ body: JSONFields?) -> APIRequest {
@@ -143,7 +146,8 @@ struct Founding {
     }
 
     private func newToken(for user: String, as login: Credentials) async throws -> String {
-        let body = JSONFields(texts: ["username": user, "name": "set-up of \(setup.address.host)"])
+        let node = try ClusterSettings.load(folder: machine.data)?.nodeID ?? 1
+        let body = JSONFields(texts: ["username": user, "name": MachineToken.name(for: user, on: node)])
         let request = APIRequest(.post, "tokens", root: APIRequest.ownRoot, body: body, about: "a token for \(user)")
         return try await send(request, as: login)["token"].stringValue ?? ""
     }
@@ -154,6 +158,8 @@ struct Founding {
         var requests = [
             APIRequest(.post, "users", body: JSONFields(texts: ["username": name]), about: subject),
             APIRequest(.put, "roles", "worker", "users", name, about: subject),
+            // It counts once multi-tenancy is on.
+            APIRequest(.put, "tenants", "<default>", "users", name, about: subject),
         ]
         for (type, permissions) in Self.runnerGrants {
             var body = JSONFields(texts: [

@@ -44,6 +44,8 @@ struct InviteCommand: AsyncParsableCommand {
                 "Nodes that it admits within \(expires): \(nodes). "
                     + "Use: thalweg cluster setup --address HOST --join TOKEN"
             )
+            guard let key = answer["invitationKey"].stringValue else { return }
+            Console.note("To withdraw it: thalweg cluster invitations withdraw \(TerminalText.sanitized(key))")
         }
     }
 }

@@ -7,7 +7,10 @@ import SetupKeys
 
 package enum SetupSubcommands: ClusterAdditions {
     package static var subcommands: [any ParsableCommand.Type] {
-        [SetupCommand.self, InviteCommand.self, RecoveryKitCommand.self, ReplaceAuthorityCommand.self]
+        [
+            SetupCommand.self, InviteCommand.self, InvitationsCommand.self, RecoveryKitCommand.self,
+            ReplaceAuthorityCommand.self, RotateSecretsKeyCommand.self,
+        ]
     }
 }
 

@@ -1,5 +1,6 @@
 import Encryption
 import Foundation
+import Identity
 package import SettingLayers
 
 /// All that a machine needs beside the data: the content of a recovery kit, and what a joining node receives.
@@ -51,8 +52,7 @@ package struct ClusterKeys: Codable, Sendable {
 
 /// The cluster's response to a machine that joins.
 package struct Welcome: Codable, Sendable {
-    /// The account of the runners that `cluster setup` starts.
-    package static let runnerAccount = "thalweg-runner"
+    package static let runnerAccount = EntityID.runnerAccount.name
 
     package let nodeId: UInt64
     /// Each like `1=10.0.0.1:9301`.
@@ -64,6 +64,8 @@ package struct Welcome: Codable, Sendable {
     package var runnerToken: String?
     /// Nil from release 0.4.0.
     package var peer: PeerOptions?
+    /// What the machines of the replaced nodes still have.
+    package var warnings: [String]?
 
     package init(nodeID: UInt64, members: [String], groups: Int, epoch: Int64, invitedBy: String, keys: ClusterKeys) {
         self.nodeId = nodeID

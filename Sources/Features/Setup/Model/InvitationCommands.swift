@@ -16,6 +16,7 @@ package struct Invite: CommandKind, FieldCoded {
     private var nodes: Int32
     private var seconds: Int64
     private var invitedBy: String
+    package var issuer: String?
 
     package init(secretDigest: String, nodes: Int32, seconds: Int64, by user: String) {
         self.secretDigest = secretDigest
@@ -29,6 +30,7 @@ package struct Invite: CommandKind, FieldCoded {
         try visitor.field("nodes", &nodes)
         try visitor.field("seconds", &seconds)
         try visitor.field("invitedBy", &invitedBy)
+        try visitor.field("issuer", &issuer, since: 5)
     }
 
     package var group: GroupID { .cluster }
@@ -50,7 +52,8 @@ package struct Invite: CommandKind, FieldCoded {
             secretDigest: secretDigest,
             nodes: nodes,
             expiresAt: transaction.now.later(by: min(max(seconds, 0), Self.longestSeconds) * 1_000),
-            invitedBy: invitedBy
+            invitedBy: invitedBy,
+            issuer: issuer
         )
         try transaction.emit(InvitationAdded(row))
         return .made(key: row.id, tenantID: defaultTenantID)
@@ -95,7 +98,9 @@ package struct AdmitNode: CommandKind, FieldCoded {
         let invitations = try transaction.state.rows(InvitationRecord.self).scan(limit: .max)
         guard let invitation = invitations.first(where: { $0.secretDigest == secretDigest }),
             transaction.now < invitation.expiresAt
-        else { throw Rejection(.forbidden, "The token has expired, or is not of this cluster. \(advice)") }
+        else {
+            throw Rejection(.forbidden, "The token has expired, was withdrawn, or is not of this cluster. \(advice)")
+        }
         let admissions = try transaction.state.rows(AdmissionRecord.self).scan(limit: .max)
             .filter { $0.clusterID == clusterID }
         let earlier = admissions.filter { $0.attemptDigest == attemptDigest }

@@ -1,5 +1,5 @@
-import Identifiers
-import Records
+package import Identifiers
+package import Records
 package import StateMachine
 
 extension Module {
@@ -9,28 +9,31 @@ extension Module {
         eventNumbers: 4_600...4_609,
         records: [InvitationRecord.self, AdmissionRecord.self],
         events: [InvitationAdded.self, InvitationRemoved.self, AdmissionAdded.self],
-        commands: [Invite.self, AdmitNode.self],
-        answers: [Admitted.self]
+        commands: [Invite.self, AdmitNode.self, ListInvitations.self, WithdrawInvitation.self],
+        answers: [Admitted.self, OpenInvitations.self]
     )
 }
 
-struct InvitationRecord: Record, Hashable {
-    static let table = Table(number: 460, name: "invitation", key: ["invitationKey"], since: 4)
-    static let blank = InvitationRecord()
+package struct InvitationRecord: Record, Hashable {
+    package static let table = Table(number: 460, name: "invitation", key: ["invitationKey"], since: 4)
+    package static let blank = InvitationRecord()
 
-    var id = Key(0)
+    package var id = Key(0)
     /// Of the token's secret and the cluster's id, so that a restored cluster honours no invitation of the old one.
-    var secretDigest = ""
-    var nodes: Int32 = 0
-    var expiresAt: GroupTime = 0
-    var invitedBy = ""
+    package var secretDigest = ""
+    package var nodes: Int32 = 0
+    package var expiresAt: GroupTime = 0
+    package var invitedBy = ""
+    /// The login that it was made with, which must still be an administrator's. Nodes check that.
+    package var issuer: String?
 
-    mutating func fields<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {
+    package mutating func fields<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {
         try visitor.field("invitationKey", &id)
         try visitor.field("secretDigest", &secretDigest)
         try visitor.field("nodes", &nodes)
         try visitor.field("expiresAt", &expiresAt)
         try visitor.field("invitedBy", &invitedBy)
+        try visitor.field("issuer", &issuer, since: 5)
     }
 }
 

@@ -2,6 +2,7 @@ import Alarms
 import AlarmsFeature
 import ClusterCertificates
 import ClusterTransport
+import FeatureKit
 import Foundation
 import Gateway
 import Health
@@ -49,7 +50,10 @@ actor KeyKeeper: NodeService {
         self.reload = reload
     }
 
-    nonisolated func register(in services: inout Services) { services[KeyKeeper.self] = self }
+    nonisolated func register(in services: inout Services) {
+        services[KeyKeeper.self] = self
+        services[(any RemovalFollowUp).self] = self
+    }
 
     nonisolated var peerHandlers: [PeerHandler] {
         [PeerHandler(OfferKeyring.self) { offer, incoming in Task { incoming.reply(await self.answer(offer)) } }]
@@ -166,6 +170,11 @@ actor KeyKeeper: NodeService {
     func noteKit(_ keyIDs: [String]) async throws {
         try adopt(keys.keyring.noting(kit: keyIDs, at: NodeClock.wall.rawValue))
         _ = await offer(keys.keyring, to: peers)
+    }
+
+    func note(secretsKeys: [String]) {
+        keys.secretsKeys = secretsKeys
+        if keys.keyring.kit != nil { checkKit() }
     }
 
     private func checkKit() {

@@ -56,8 +56,7 @@ enum SubscriptionRequest {
         if let owner { (command.owner, command.ownerAccountKey) = (owner, try await accountKey(of: owner, call)) }
         let key = try given.map(key) ?? SecretHash.randomBytes(32)
         if settings.webhookURL != nil {
-            let context = EventSubscriptionRecord.secretContext(address)
-            command.secret = try call.secretBox().seal(key, context: context, isRepeatable: true)
+            command.secret = try call.secretBox().seal(key, context: address.secretContext, isRepeatable: true)
             command.keepsSecret = given == nil
         }
         guard saves else { return .done() }

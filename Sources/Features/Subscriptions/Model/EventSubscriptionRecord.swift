@@ -75,6 +75,9 @@ package struct SubscriptionAddress: Hashable, Sendable {
     package var name: String
     package var tenantID: String
 
+    /// Binds a webhook's encrypted secret to its subscription.
+    package var secretContext: [UInt8] { Array("subscription \(tenantID) \(name)".utf8) }
+
     package init(_ name: String = "", tenantID: String = "") { (self.name, self.tenantID) = (name, tenantID) }
 
     package mutating func fields<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {
@@ -114,14 +117,14 @@ extension RecordStore {
 
 // MARK: - Events
 
-struct EventSubscriptionSaved: ReplacesRow {
-    static let number: UInt64 = 2_201
-    static let since: FeatureLevel = 2
-    var row: EventSubscriptionRecord
+package struct EventSubscriptionSaved: ReplacesRow {
+    package static let number: UInt64 = 2_201
+    package static let since: FeatureLevel = 2
+    package var row: EventSubscriptionRecord
 
-    init(_ row: EventSubscriptionRecord) { self.row = row }
+    package init(_ row: EventSubscriptionRecord) { self.row = row }
 
-    func apply(to state: any GroupState) throws {
+    package func apply(to state: any GroupState) throws {
         try state.rows(EventSubscriptionRecord.self).put(row)
         try SubscriptionsVersionRecord.raise(in: state)
     }

@@ -97,10 +97,6 @@ extension EventSubscriptionRecord {
         "Events have expired before this subscription acknowledged them. To continue without them, run "
             + "'thalweg subscriptions seek NAME --to retained'"
     }
-
-    static func secretContext(_ address: SubscriptionAddress) -> [UInt8] {
-        Array("subscription \(address.tenantID) \(address.name)".utf8)
-    }
 }
 
 extension CloudEvent {

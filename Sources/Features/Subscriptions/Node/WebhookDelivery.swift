@@ -56,10 +56,9 @@ final class WebhookDelivery: Sendable {
 
     private init?(_ row: EventSubscriptionRecord, feed: SubscriptionFeed, owner: OwnerAccess, context: DeliveryContext)
     {
-        let secretContext = EventSubscriptionRecord.secretContext(row.address)
         guard let target = row.settings.webhookURL.flatMap(WebTarget.init), let cursor = row.position,
             let secret = row.secret, let box = context.services[SecretBox.self],
-            let key = box.open(secret, context: secretContext)
+            let key = box.open(secret, context: row.address.secretContext)
         else { return nil }
         self.row = row
         self.feed = feed

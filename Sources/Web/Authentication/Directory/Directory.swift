@@ -88,6 +88,27 @@ package struct Directory: Sendable {
         _ = try entries(typed: "thalweg-doctor", connection)
     }
 
+    /// Checks all servers at once, without blocking.
+    ///
+    /// - Returns: for each URL what is wrong, or nil.
+    package func trial() async -> [(text: String, isRefusal: Bool)?] {
+        let checks = urls.map { url in
+            Task {
+                await SlowWorkQueue("directory check", limit: 1).run { () -> (text: String, isRefusal: Bool)? in
+                    do throws(DirectoryFailure) {
+                        try check(url)
+                        return nil
+                    } catch {
+                        return ("\(url): \(error)", error.isRefusal)
+                    }
+                } ?? nil
+            }
+        }
+        var results: [(text: String, isRefusal: Bool)?] = []
+        for check in checks { results.append(await check.value) }
+        return results
+    }
+
     /// Makes the next question go to this server first.
     func prefer(_ position: Int) { turn.first.store(position, ordering: .relaxed) }
 
@@ -121,7 +142,7 @@ package struct Directory: Sendable {
 
     private func logIn(_ connection: DirectoryConnection) throws(DirectoryFailure) {
         if let refusal = try connection.bind(as: account?.name ?? "", password: Array((account?.password ?? "").utf8)) {
-            throw DirectoryFailure("the password of --ldap-bind-dn was refused: \(refusal)")
+            throw DirectoryFailure("the password of --ldap-bind-dn was refused: \(refusal)", isRefusal: true)
         }
     }
 

@@ -14,8 +14,11 @@ package struct DirectoryFailure: Error, CustomStringConvertible {
 
     package let description: String
     let kind: Kind
+    /// Whether the options are wrong, so that waiting would not help.
+    let isRefusal: Bool
 
-    init(_ description: String, kind: Kind = .outage) {
+    init(_ description: String, kind: Kind = .outage, isRefusal: Bool = false) {
+        self.isRefusal = isRefusal
         self.description = description
         self.kind = kind
     }
@@ -34,6 +37,8 @@ final class DirectoryConnection {
     }
 
     private static let timeoutSeconds: Int32 = 5
+    /// timeLimitExceeded, busy, unavailable and other (RFC 4511, appendix A).
+    private static let passingCodes: [Int32] = [3, 51, 52, 80]
     /// The codes in Active Directory's diagnostic message.
     private static let refusals = [
         "530": "not allowed at this time", "531": "not allowed from this machine", "532": "the password has expired",
@@ -90,8 +95,10 @@ final class DirectoryConnection {
     private func check(_ code: Int32, _ action: String, advice: String? = nil) throws(DirectoryFailure) {
         guard code != CLDAP_SUCCESS else { return }
         let isOfBase = code == CLDAP_NO_SUCH_OBJECT || code == CLDAP_NO_ACCESS || code == CLDAP_REFERRAL
+        // Positive codes come from the server.
+        let isRefusal = code == CLDAP_BAD_FILTER || code > 0 && !Self.passingCodes.contains(code)
         let text = "\(action): \(describe(code))" + (advice.map { ". \($0)" } ?? "")
-        throw DirectoryFailure(text, kind: isOfBase ? .base : .outage)
+        throw DirectoryFailure(text, kind: isOfBase ? .base : .outage, isRefusal: isRefusal)
     }
 
     private func describe(_ code: Int32) -> String {

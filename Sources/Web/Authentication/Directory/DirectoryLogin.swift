@@ -157,25 +157,10 @@ package final class DirectoryLogin: Sendable {
 
     /// What is wrong with each server that cannot be used. Logins go to the first of the others from now on.
     package func problems() async -> (each: [String], isUsable: Bool) {
-        let checks = directory.urls.map { [directory] url in
-            Task {
-                await SlowWorkQueue("directory check", limit: 1).run { () -> String? in
-                    do { try directory.check(url) } catch { return "\(url): \(error)" }
-                    return nil
-                } ?? nil
-            }
-        }
-        var problems: [String] = []
-        var isUsable = false
-        for (position, check) in checks.enumerated() {
-            if let problem = await check.value {
-                problems.append(problem)
-            } else if !isUsable {
-                directory.prefer(position)
-                isUsable = true
-            }
-        }
-        return (problems, isUsable)
+        let results = await directory.trial()
+        let usable = results.firstIndex { $0 == nil }
+        if let usable { directory.prefer(usable) }
+        return (results.compactMap { $0?.text }, usable != nil)
     }
 
     // MARK: Claims

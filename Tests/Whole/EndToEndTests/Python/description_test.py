@@ -424,6 +424,9 @@ def walk():
     step("GET /thalweg/v1/cluster/hold")
     step("POST /thalweg/v1/cluster/hold/lift", {})
     step("PATCH /thalweg/v1/settings", {"set": [{"name": "console-name", "value": "a"}]})
+    step("POST /thalweg/v1/settings/check", {"set": [{"name": "backup-retention", "value": "1d"}]})
+    step("GET /thalweg/v1/cluster/invitations")
+    step("GET /thalweg/v1/cluster/members/{nodeId}/access")
     KNOWN["drillKey"] = step("POST /thalweg/v1/drills", {"scenario": "a", "runId": "a"})["drillKey"]
     step("POST /thalweg/v1/drills/{drillKey}/faults", {"fault": "outside", "nodeId": 1})
     step("POST /thalweg/v1/drills/{drillKey}/report", {"state": "PASSED", "report": {}})
@@ -481,6 +484,7 @@ def walk():
     excused.add("POST /thalweg/v1/session/sign-on")
     # They need a cluster that `cluster setup` has made; test_cluster_setup.py has one.
     excused |= {f"POST /thalweg/v1/cluster/{name}" for name in ["invitations", "admissions", "recovery-kit", "ca-replacement"]}
+    excused.add("POST /thalweg/v1/cluster/secrets-key-rotation")
     for name, operation in OPERATIONS.items():
         responses = operation.definition.raw["responses"]
         is_json = "204" not in responses and any("application/json" in r.get("content", {}) for r in responses.values())

@@ -39,6 +39,8 @@ package enum EntityKind: UInt8, NumberedWord, CaseIterable {
 /// Names a user, a client, a mapping rule, a group, a role or a tenant.
 package struct EntityID: Hashable, Sendable, FieldCoded, CustomStringConvertible {
     package static let blank = EntityID(.user, "")
+    /// The account of the runners that `cluster setup` starts.
+    package static let runnerAccount = EntityID(.user, "thalweg-runner")
 
     package var kind: EntityKind
     package var name: String

@@ -26,6 +26,13 @@ package struct ShowWebhookSecret: ScheduleCommand {
     }
 }
 
+extension ScheduleAddress {
+    /// Binds a webhook's encrypted secret to its schedule.
+    package var secretContext: [UInt8] {
+        JSONValue(members: ["webhook": .string(name), "tenantId": .string(tenantID)]).serialized()
+    }
+}
+
 package struct WebhookSecret: AnswerKind, FieldCoded {
     package static let number: UInt16 = 183
     package static let blank = Self(sealed: [])

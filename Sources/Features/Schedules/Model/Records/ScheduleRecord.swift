@@ -75,8 +75,8 @@ extension Optional where Wrapped == Int64 {
 /// Something that starts instances of a process by itself.
 package struct ScheduleRecord: Hashable, Sendable {
     var key = Key(0)
-    var name = ""
-    var tenantID = ""
+    package var name = ""
+    package var tenantID = ""
     /// JSON. The fields down to `limits` repeat what of it is looked up, or needed without reading it.
     var definition: [UInt8] = []
     var processID = ""
@@ -88,7 +88,7 @@ package struct ScheduleRecord: Hashable, Sendable {
     /// What it waits for (`Trigger.source`); nil if it goes by time.
     var source: String?
     /// The key with which its webhook is signed; empty while it has none.
-    var secret: [UInt8] = []
+    package var secret: [UInt8] = []
 }
 
 extension ScheduleRecord: Record {

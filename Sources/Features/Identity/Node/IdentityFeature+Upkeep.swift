@@ -1,0 +1,34 @@
+import Alarms
+import AlarmsFeature
+import Authentication
+import Gateway
+import Health
+package import Logs
+package import Node
+
+extension IdentityFeature {
+    /// Watches the directory, and resets passwords for the node's machine, until the task is cancelled.
+    package static func keepLogins(of node: ThalwegNode, gate: Gatekeeper?, logger: Logger) async {
+        async let resets: Void = PasswordResets(node: node, logger: logger).run()
+        if let directory = gate?.settings.directory { await watch(directory, from: node, logger: logger) }
+        await resets
+    }
+
+    /// Without it, the first sign of an expired password would be a user who cannot log in.
+    private static func watch(_ directory: DirectoryLogin, from node: ThalwegNode, logger: Logger) async {
+        let health = node.services[(any HealthGateway).self]
+        let id = await node.status.clusterStatus().nodeID
+        var known: [String] = []
+        repeat {
+            let (problems, isUsable) = await directory.problems()
+            for problem in problems where !known.contains(problem) {
+                logger.warning("cannot use the directory", metadata: ["error": "\(problem)"])
+            }
+            known = problems
+            let subject = isUsable ? "one of the directory's servers" : "the directory"
+            let summary = "Node \(id) cannot use \(subject): \(problems.joined(separator: "; "))."
+            let finding = AlarmKind.directoryFailing.finding(isUsable ? .warning : .critical, "node-\(id)", summary)
+            health?.report(problems.isEmpty ? nil : finding, by: finding.id)
+        } while (try? await Task.sleep(for: .seconds(60))) != nil
+    }
+}

@@ -1,0 +1,66 @@
+import Gateway
+import HTTPAPI
+import HTTPMessages
+import Identifiers
+import IdentityFeature
+import Invitations
+import JSON
+import StateMachine
+
+/// Lists and withdraws invitations.
+enum InvitationRoutes {
+    private static let path = "/thalweg/v1/cluster/invitations"
+
+    static let routes: [Route] = [
+        Route(
+            .GET,
+            path,
+            "List the invitations that are still valid",
+            needs: .administrator,
+            gives: ["items": [["invitationKey": .key, "invitedBy": .text, "nodesLeft": .integer, "expiresAt": .date]]],
+            handler: list
+        ),
+        Route(.DELETE, path + "/{invitationKey}", "Withdraw an invitation", needs: .administrator) {
+            try await $0.perform(Command(WithdrawInvitation($0.key("invitationKey"))))
+        },
+    ]
+
+    @Sendable
+    private static func list(_ call: Call) async throws -> Response {
+        var items: [JSONValue] = []
+        for row in try await unexpired(call) {
+            guard try await call.isStillAdministrator(row.invitedBy, issuer: row.issuer) else { continue }
+            items.append(
+                JSONValue(members: [
+                    "invitationKey": .string("\(row.id)"), "invitedBy": .string(row.invitedBy),
+                    "nodesLeft": .int(Int64(row.nodes)), "expiresAt": .string(DateTime.text(row.expiresAt.rawValue)),
+                ])
+            )
+        }
+        return .json(JSONValue(members: ["items": .array(items)]))
+    }
+
+    private static func unexpired(_ call: Call) async throws -> [InvitationRecord] {
+        let answer = try await call.submitAsNode(ListInvitations())
+        if case .rejected(let rejection) = answer { throw Call.rejected(rejection, ListInvitations.name) }
+        guard let open = answer.as(OpenInvitations.self) else { throw Call.unexpectedAnswer(ListInvitations.name) }
+        return open.rows
+    }
+
+    /// Whether the cluster's feature level lets invitations end with their issuer.
+    static func knowsIssuers(_ call: Call) async -> Bool {
+        await call.backend.status.clusterStatus().featureLevel >= ListInvitations.since.rawValue
+    }
+
+    /// Refuses an invitation that has ended with its issuer. All else is for `AdmitNode` to judge.
+    static func checkIssuer(of secretDigest: String, _ call: Call) async throws {
+        guard await knowsIssuers(call),
+            let row = try await unexpired(call).first(where: { $0.secretDigest == secretDigest }),
+            try await !call.isStillAdministrator(row.invitedBy, issuer: row.issuer)
+        else { return }
+        throw Problem.forbidden(
+            "The token has ended, because its issuer is no administrator any more or their API token was revoked. "
+                + "Make another with 'thalweg cluster invite'"
+        )
+    }
+}
