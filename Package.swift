@@ -608,7 +608,7 @@ let targets: [Target] = [
         uses: [
             "Authentication", "BuiltInJobs", "ClusterCertificates", "CommandLineClient", "CommandParsing", "FeatureKit",
             "Gateway", "HTTPAPI", "HTTPMessages", "Identifiers", "IdentityFeature", "JobSchema", "JSON", "Node",
-            "PluginHost", "ProcessKit", "StateMachine",
+            "PluginHost", "ProcessKit", "SetupKeys", "StateMachine",
         ]
     ),
     .library(

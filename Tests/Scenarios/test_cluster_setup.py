@@ -180,6 +180,8 @@ class SetupTests(unittest.TestCase):
             tokens = {item["name"]: item["tokenId"] for item in json.loads(second.ask("POST", "/tokens/search", {}, "ada")[1])["items"]}
             self.assertEqual(set(tokens), {"runner of node 2", "set-up of node 1"})
             self.assertEqual(removal["stillHas"][0]["remedy"], f"thalweg tokens revoke {tokens['set-up of node 1']}")
+            findings = json.loads(second.run("doctor", "--json").stdout)["findings"]
+            self.assertEqual([tokens["set-up of node 1"] in item["fix"] for item in findings if item["check"] == "tokens"], [True])
 
         with self.subTest("a lost password is reset on a node's machine"):
             reset = ["admin", "reset-password", "--data", "data"]

@@ -1,7 +1,9 @@
 import CommandLineClient
+import Gateway
 import HTTPAPI
 import Identifiers
 import JSON
+import SetupKeys
 import StateMachine
 
 /// The checks that ask the server. One that cannot be made is a finding too.
@@ -28,7 +30,7 @@ struct ClusterChecks {
         }
         let checks = [
             ("peers", members), ("backups", backups), ("sandbox", sandboxes), ("alarms", alarms),
-            ("jobs", JobChecks(connection: connection).all),
+            ("tokens", strayTokens), ("jobs", JobChecks(connection: connection).all),
         ]
         for (name, check) in checks {
             do {
@@ -126,6 +128,28 @@ struct ClusterChecks {
         let fix = "Run plug-ins under the unit thalweg-runner, and start other runners with --no-plugins."
         return Set(open.map { $0.text("runner") }).sorted().map {
             Diagnosis("sandbox", "Runner '\($0)' runs plug-ins without a sandbox.", fix: fix)
+        }
+    }
+
+    /// A restore brings back the tokens of the lost machines, and release 0.4.0 revoked none at a removal.
+    private func strayTokens() async throws -> [Diagnosis] {
+        var hosts: [UInt64: String] = [:]
+        for member in try await items("/cluster/members") {
+            hosts[UInt64(member.digits("nodeId")) ?? 0] = NodeAddress(member.text("address"))?.host ?? ""
+        }
+        var search = SearchRequest(collection: "/tokens", subject: "tokens", root: APIRequest.ownRoot)
+        search.filter["kind"] = .string("API")
+        let tokens = try await SearchPage(connection.send(search.page(limit: 10_000, after: nil))).items
+        // A restored cluster gives the same ids to other machines, so only the newest token for each is in use.
+        var seen: Set<String> = []
+        return tokens.sorted { $0.text("createdAt") > $1.text("createdAt") }.compactMap { token in
+            let (name, user) = (token.text("name"), token.text("username"))
+            guard let node = MachineToken.node(ofName: name, user: user, hosts: hosts),
+                hosts[node] == nil || !seen.insert("\(node) \(user)").inserted
+            else { return nil }
+            let problem = "The token '\(name)' of '\(user)' was made for a machine that is no member any more."
+            let fix = "Unless you still use it, run 'thalweg tokens revoke \(token.text("tokenId"))'."
+            return Diagnosis("tokens", problem, fix: fix)
         }
     }
 

@@ -28,7 +28,7 @@ extension Gatekeeper {
     /// - Returns: what cannot be used, with the name of the check.
     package func loginProblems() async -> [(check: String, problem: String, fix: String)] {
         async let provider = self.providerProblem()
-        let (servers, isUsable) = await self.settings.directory?.problems() ?? ([], true)
+        let (servers, isUsable, _) = await self.settings.directory?.problems() ?? ([], true, false)
         let effect = isUsable ? "Logins use another server." : "Until then its users cannot log in."
         var found: [(check: String, problem: String, fix: String)] = servers.map {
             ("directory", "A directory server cannot be used: \($0).", "Start it, or correct its options. \(effect)")

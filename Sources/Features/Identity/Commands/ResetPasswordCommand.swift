@@ -98,7 +98,7 @@ struct ResetPasswordCommand: AsyncParsableCommand {
             let user = (facts[.ownerAccountID] as? NSNumber)?.uint32Value,
             let group = (facts[.groupOwnerAccountID] as? NSNumber)?.uint32Value
         else { throw ClientFailure.usage("cannot read a data folder at '\(folder)'; use sudo, or give --data") }
-        guard geteuid() == user || setgid(group) == 0 && setuid(user) == 0 else {
+        guard geteuid() == user || setgroups(0, nil) == 0 && setgid(group) == 0 && setuid(user) == 0 else {
             throw ClientFailure.usage("only root and the server's user may do this; use sudo")
         }
     }

@@ -19,8 +19,11 @@ extension IdentityFeature {
         let health = node.services[(any HealthGateway).self]
         let id = await node.status.clusterStatus().nodeID
         var known: [String] = []
+        var pause = Duration.zero
         repeat {
-            let (problems, isUsable) = await directory.problems()
+            let (problems, isUsable, isRefused) = await directory.problems()
+            // Repeating a wrong password would lock the account.
+            pause = .seconds(isRefused ? 3_600 : 60)
             for problem in problems where !known.contains(problem) {
                 logger.warning("cannot use the directory", metadata: ["error": "\(problem)"])
             }
@@ -29,6 +32,6 @@ extension IdentityFeature {
             let summary = "Node \(id) cannot use \(subject): \(problems.joined(separator: "; "))."
             let finding = AlarmKind.directoryFailing.finding(isUsable ? .warning : .critical, "node-\(id)", summary)
             health?.report(problems.isEmpty ? nil : finding, by: finding.id)
-        } while (try? await Task.sleep(for: .seconds(60))) != nil
+        } while (try? await Task.sleep(for: pause)) != nil
     }
 }

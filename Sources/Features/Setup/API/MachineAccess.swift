@@ -43,7 +43,7 @@ struct MachineAccess {
         runnerTokens = tokens.filter { $0.username == Welcome.runnerAccount }.map(\.tokenID)
         for token in tokens where token.username != Welcome.runnerAccount {
             let remedy = "thalweg tokens revoke \(token.tokenID)"
-            lasting.append(("token", "a token of the administrator '\(token.username)'", remedy))
+            lasting.append(("token", "the token '\(token.title ?? "")' of the user '\(token.username)'", remedy))
         }
         lasting.append(
             keeper == nil
@@ -67,7 +67,7 @@ struct MachineAccess {
             hosts[member.node] = NodeAddress(member.address)?.host
         }
         return try await call.identityRegistry().tokens.filter {
-            MachineToken.node(ofName: $0.title ?? "", hosts: hosts) == node
+            MachineToken.node(ofName: $0.title ?? "", user: $0.username, hosts: hosts) == node
         }
     }
 }

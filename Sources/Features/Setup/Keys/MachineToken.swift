@@ -12,10 +12,9 @@ package enum MachineToken {
     /// The node whose machine has a token of this name; nil for a token that set-up has not made.
     ///
     /// - Parameter hosts: of the members.
-    package static func node(ofName name: String, hosts: [UInt64: String]) -> UInt64? {
-        if let prefix = [runnerPrefix, contextPrefix].first(where: name.hasPrefix) {
-            return UInt64(name.dropFirst(prefix.count))
-        }
+    package static func node(ofName name: String, user: String, hosts: [UInt64: String]) -> UInt64? {
+        let prefix = user == Welcome.runnerAccount ? runnerPrefix : contextPrefix
+        if name.hasPrefix(prefix) { return UInt64(name.dropFirst(prefix.count)) }
         guard name.hasPrefix(hostPrefix), !name.dropFirst(hostPrefix.count).contains(" ") else { return nil }
         // The first node may have another address by now.
         return hosts.filter { hostPrefix + $0.value == name }.keys.min() ?? 1

@@ -142,7 +142,9 @@ package struct Directory: Sendable {
 
     private func logIn(_ connection: DirectoryConnection) throws(DirectoryFailure) {
         if let refusal = try connection.bind(as: account?.name ?? "", password: Array((account?.password ?? "").utf8)) {
-            throw DirectoryFailure("the password of --ldap-bind-dn was refused: \(refusal)", isRefusal: true)
+            // A locked account refuses the right password too, which must be possible to save.
+            let isRefusal = refusal != DirectoryConnection.lockedAccount
+            throw DirectoryFailure("the password of --ldap-bind-dn was refused: \(refusal)", isRefusal: isRefusal)
         }
     }
 

@@ -39,10 +39,11 @@ final class DirectoryConnection {
     private static let timeoutSeconds: Int32 = 5
     /// timeLimitExceeded, busy, unavailable and other (RFC 4511, appendix A).
     private static let passingCodes: [Int32] = [3, 51, 52, 80]
+    static let lockedAccount = "the account is locked"
     /// The codes in Active Directory's diagnostic message.
     private static let refusals = [
         "530": "not allowed at this time", "531": "not allowed from this machine", "532": "the password has expired",
-        "773": "the password must be changed", "775": "the account is locked",
+        "773": "the password must be changed", "775": lockedAccount,
     ]
 
     private var handle: OpaquePointer?

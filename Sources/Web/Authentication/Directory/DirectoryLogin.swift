@@ -156,11 +156,11 @@ package final class DirectoryLogin: Sendable {
     }
 
     /// What is wrong with each server that cannot be used. Logins go to the first of the others from now on.
-    package func problems() async -> (each: [String], isUsable: Bool) {
+    package func problems() async -> (each: [String], isUsable: Bool, isRefused: Bool) {
         let results = await directory.trial()
         let usable = results.firstIndex { $0 == nil }
         if let usable { directory.prefer(usable) }
-        return (results.compactMap { $0?.text }, usable != nil)
+        return (results.compactMap { $0?.text }, usable != nil, results.contains { $0?.isRefusal == true })
     }
 
     // MARK: Claims
