@@ -89,8 +89,10 @@ extension Evaluator {
         self.warn(reason)
         var doubt: FEELDoubt?
         if self.environment.findsDoubts {
-            doubt = FEELDoubt(kind: .unknownName, reason: "No element has '\(member.path)'", member: member)
-            if isInList { doubt?.member?.isInList = true }
+            var member = member
+            member.isInList = member.isInList || isInList
+            let problem = member.isInList ? "No element has" : "There is no"
+            doubt = FEELDoubt(kind: .unknownName, reason: "\(problem) '\(member.path)'", member: member)
         }
         self.trail.raise(.missing, reason, doubt)
         return .null

@@ -15,7 +15,8 @@ import Testing
     @Test(arguments: [
         ("count(orders[total > 50])", "type-mismatch"), ("orders.totl", "unknown-name"),
         ("sum(orders.net)", "null-operand"), ("{orders: 1, n: orders}", "hidden-field"),
-        ("number(orders[2].note)", "failed-expression"), ("orders.note", ""), ("orders[1].note", ""),
+        ("number(orders[2].note)", "failed-expression"), ("orders.note", ""), ("orders[1].note", "unknown-name"),
+        ("get or else(orders[1].note, 0)", ""),
     ])
     func `a strict run stops at a warning, unless a group around the step accepts it`(source: String, name: String)
         throws
@@ -28,6 +29,21 @@ import Testing
                 #expect(message.hasPrefix("WARNING: ") && message.contains("'accept: [\(name)]'"), "\(message)")
                 run = try engine.run(bundle: Self.bundle("{accept: [\(name)], steps: [\(step)]}"), Self.orders)
             }
+            #expect(try engine.instanceState(run) == .completed)
+        }
+    }
+
+    @Test func `an item of a loop and the result of a built-in job may lack a member`() throws {
+        try scenario { engine in
+            let steps = """
+                {each: orders, steps: [{id: note, set: =item.note}]}, {id: got, http: 'https://a.example'},
+                  {id: said, set: =got.warnings}
+                """
+            let run = try engine.run(bundle: Self.bundle(steps), Self.orders)
+            let job = try engine.job("thalweg:http")
+            // By this text, the job is kept from a runner that would ignore it.
+            #expect(job.customHeaders.firstRange(of: #""strict":"true""#.utf8) != nil)
+            try engine.complete(job.key, ["result": "{}"])
             #expect(try engine.instanceState(run) == .completed)
         }
     }

@@ -8,6 +8,7 @@ tests:
       trigger:
         from: ada@example.com
         subject: Order
+        messageId: 1@example.com
         isAutomatic: false
         attachments: [{name: ORDER.CSV, path: order.csv}]
     expect:
@@ -16,7 +17,8 @@ tests:
 
   - name: a person reads any other mail
     process: mailed-order
-    start: {trigger: {from: ada@example.com, subject: Hello, isAutomatic: false, attachments: []}}
+    start:
+      trigger: {from: ada@example.com, subject: Hello, text: Hi, raw: hello.eml, isAutomatic: false, attachments: []}
     expect: {waitingAt: [review]}
 
   - name: the report is attached

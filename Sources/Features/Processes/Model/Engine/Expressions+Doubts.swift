@@ -38,6 +38,9 @@ extension Expressions {
         let rules = WarningRules(at: active.element.id, in: active.model)
         var failures = result.failures
         for doubt in result.doubts where Self.counts(doubt, in: result) {
+            if let member = doubt.member, !member.isInList, !rules.isStrict || Self.isOptional(member, at: active) {
+                continue
+            }
             guard !rules.accepts(doubt.kind) else {
                 failures.removeAll { $0.reason == doubt.reason }
                 continue
@@ -52,9 +55,21 @@ extension Expressions {
         return failures
     }
 
+    /// Whether even a strict bundle may read this from an object that lacks it. In a loop, other items may have it.
+    /// A built-in job leaves out members like `warnings`, and the checker knows their names.
+    private static func isOptional(_ member: FEELMember, at active: ActiveElement) -> Bool {
+        let model = active.model
+        let scopes = sequence(first: active.element) { $0.parent.map { model.elements[$0] } }
+        if scopes.contains(where: { $0.loop != nil }) { return true }
+        let names = member.path.split(separator: ".").map(String.init)
+        guard names.count == 2, let step = model.index(of: names[0] + ".step") ?? model.index(of: names[0]) else {
+            return false
+        }
+        return model.elements[step].job?.headers.contains { $0.key == "strict" } == true
+    }
+
     private static func counts(_ doubt: FEELDoubt, in result: FEELResult) -> Bool {
-        // The member of a single object may be optional, and other runs may have it.
-        if let member = doubt.member { return member.isInList && result.foundMembers & member.bit == 0 }
+        if let member = doubt.member { return result.foundMembers & member.bit == 0 }
         // The error says more than the sum that its null has emptied.
         if doubt.kind == .nullOperand { return !result.failures.contains { $0.kind == .error } }
         return !doubt.isHandled

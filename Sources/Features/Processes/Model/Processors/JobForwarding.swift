@@ -44,13 +44,15 @@ struct JobForwarding: EnginePart, EmitsEvents, UsesTransaction {
         return Array(found.prefix(limit))
     }
 
-    /// Keeps a job from a runner of release 0.4.0 or earlier, which would take `work://` for the name of a folder.
+    /// Keeps a job from a runner of release 0.4.0 or earlier, which would take `work://` for the name of a folder,
+    /// and would ignore that a bundle is strict.
     func withholds(_ job: JobRecord, with variables: VariableDocument, from command: Command.ActivateJobs) throws
         -> Bool
     {
         guard command.runner == nil, command.withLease, command.worker.hasPrefix("runner-"),
             job.type.hasPrefix("thalweg:"), transaction.featureLevel >= 5,
-            variables.entries.contains(where: { $0.value.firstRange(of: "\"work://".utf8) != nil })
+            job.headers.firstRange(of: #""strict":"true""#.utf8) != nil
+                || variables.entries.contains(where: { $0.value.firstRange(of: "\"work://".utf8) != nil })
         else { return false }
         try reserve(job, for: Self.anyRunner)
         return true
