@@ -54,7 +54,7 @@ class DryRuns(unittest.TestCase):
         cls.url = f"http://127.0.0.1:{server.server_port}/"
 
     def disk(self):
-        return {path: path.is_file() and path.read_bytes() for path in self.files.rglob("*")}
+        return {path: path.is_file() and path.read_bytes() for path in self.files.rglob("[!.]*")}
 
     def events(self):
         events = read(self.api, "earliest")[0]
@@ -114,13 +114,14 @@ class DryRuns(unittest.TestCase):
         self.assertEqual([one["version"] for one in self.api.search("/v2/process-definitions")], [1])
 
     def test_it_stops_at_a_step_that_it_needs(self):
-        write = {"id": "write", "file": {"action": "write", "path": "out/a.txt", "content": "a"}}
+        write = {"id": "write", "file": {"action": "write", "path": "out/day/a.txt", "content": "a"}}
         for first in (
             {"shell": "echo 1"},
             {"job": "charge"},
             {"approval": {"groups": ["finance"]}},
             {"http": {"url": self.url, "method": "delete"}},
-            {"file": {"action": "list", "path": "out"}},
+            {"file": {"action": "list", "path": "out/day"}},
+            {"file": {"action": "archive", "path": "out", "to": "out.zip"}},
         ):
             # No handler takes the stop for an error.
             guarded = {"id": "first", "onError": [{"id": "handled", "set": 1}]} | first
@@ -138,6 +139,18 @@ class DryRuns(unittest.TestCase):
             self.assertEqual((report["state"], outcomes(report)), ("FAILED", {"load": "FAILED"}))
             self.assertIn(error, report["steps"]["load"]["reason"])
         self.assertEqual(self.thalweg.cli("bundles", "run", "test.bundle.yaml", "--dry-run", check=False).returncode, 1)
+
+    def test_it_does_not_take_skipped_work_for_done(self):
+        (self.files / "in").mkdir()
+        (self.files / "in/a.txt").write_text("a")
+        steps = [
+            {"id": "drop", "file": {"action": "delete", "path": "in/a.txt"}},
+            {"id": "left", "file": {"action": "list", "path": "in"}},
+            {"id": "make", "sql": {"connection": "shop", "statement": "create table staging (a)"}},
+            {"id": "read", "sql": {"connection": "shop", "query": "select * from staging"}},
+        ]
+        report = dry_run(self.thalweg, steps, check=False)
+        self.assertRegex(report["steps"]["read"]["reason"], "no such table.* has skipped: drop, left, make")
 
     def test_the_turns_of_a_loop_are_added_up(self):
         load = {"from": {"rows": ["=item"]}, "to": {"connection": "shop", "table": "absent"}}

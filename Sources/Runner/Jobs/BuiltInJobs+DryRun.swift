@@ -61,7 +61,7 @@ extension FileJob: DryRunJob {
     static func admitToDryRun(_ with: JobArguments) throws {
         let action = try with.word("action")
         let anywhere = ["list", "download", "archive", "extract", "query"]
-        let local = ["read", "write", "copy", "move", "hash", "rows", "files"]
+        let local = ["read", "write", "copy", "move", "delete", "hash", "rows", "files"]
         guard anywhere.contains(action) || local.contains(action) && with["connection"] == nil else {
             throw DryRunSkip("it would \(action) a file")
         }
@@ -72,9 +72,11 @@ extension FileJob: DryRunJob {
         if ["list", "files"].contains(action), with["connection"] == nil, with["page"] == nil {
             try await onOwnThread { try context.files.checkIsListable(with.required("path")) }
         }
-        guard action == "move" else { return try await run(with, context) }
-        // The source stays, and later steps find the file at its target too.
+        guard action == "move" || action == "delete" else { return try await run(with, context) }
         return try await onOwnThread {
+            try context.files.markChange(of: with.required("path"))
+            guard action == "move" else { throw DryRunSkip("it would delete a file") }
+            // The source stays, and later steps find the file at its target too.
             let job = try FileJob(with, context.files, context.attempt)
             return try job.copy(job.source(), to: context.files.target(with.required("to")))
         }

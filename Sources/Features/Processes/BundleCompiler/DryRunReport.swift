@@ -142,9 +142,11 @@ package struct DryRunReport: Sendable {
     package mutating func end(at elementID: String, with message: String) {
         let isStop = message.firstRange(of: Self.stopCause) != nil
         if self.ending != "FAILED" { self.ending = isStop ? "STOPPED" : "FAILED" }
+        let skipped = self.entries.filter { $0.skipped > 0 }.map(\.id).prefix(Self.listLimit).joined(separator: ", ")
+        let doubt = skipped.isEmpty ? "" : " (The cause may be that the dry run has skipped: \(skipped).)"
         self.change(elementID) { entry in
             entry.ending = isStop ? "STOPPED" : "FAILED"
-            if !isStop { entry.reason = message }
+            if !isStop { entry.reason = message + doubt }
         }
     }
 

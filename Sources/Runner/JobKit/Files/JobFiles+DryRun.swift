@@ -4,6 +4,9 @@ import Hashing
 extension JobFiles {
     /// The collection of the objects that loops keep for themselves.
     package static let loopCollection = "thalweg-loops"
+    /// After a folder's path: something in it has changed, or something at any depth.
+    private static let directMark = "/"
+    private static let deepMark = "//"
 
     /// One spelling for each file or object, without a version. It touches no disk.
     package func plain(_ path: String) throws -> String {
@@ -23,10 +26,33 @@ extension JobFiles {
         return try FileSource(copy.file, path: plain(path), object: object?.pinned(like: found.path))
     }
 
-    /// Refuses to list a folder that lacks the files which this dry run has not really written.
-    package func checkIsListable(_ folder: String) throws {
-        guard attempt.dryRun != nil, try objects.find(Self.standIn(of: plain(folder) + "/")) != nil else { return }
-        throw DryRunSkip("it would find files in \(quoted(folder)) that the dry run has not written there")
+    /// Refuses to list a folder whose content a real run would have changed by now.
+    ///
+    /// - Parameter isDeep: whether its subfolders count.
+    package func checkIsListable(_ folder: String, isDeep: Bool = false) throws {
+        guard attempt.dryRun != nil else { return }
+        let isMissing = (try? folders.locate(folder))?.facts == nil
+        let mark = try plain(folder) + (isDeep || isMissing ? Self.deepMark : Self.directMark)
+        guard try objects.find(Self.standIn(of: mark)) != nil else { return }
+        throw DryRunSkip("earlier steps would have changed the files in \(quoted(folder))")
+    }
+
+    /// Notes for `checkIsListable` that a real run would have added or removed this file.
+    package func markChange(of path: String) throws {
+        guard !ObjectPath.isObject(path) else { return }
+        let (root, names) = try folders.split(path)
+        let above = names.indices.reversed().map {
+            AllowedFolders.plain(([root] + names[..<$0]).joined(separator: "/"))
+        }
+        guard let parent = above.first else { return }
+        // The direct mark comes last, so that it stands for all others.
+        let direct = parent + Self.directMark
+        guard try objects.find(Self.standIn(of: direct)) == nil else { return }
+        for name in above.map({ $0 + Self.deepMark }) + [direct] {
+            let mark = try ScratchFile()
+            try mark.write(Array(name.utf8))
+            _ = try store(mark.source(), as: name)
+        }
     }
 
     func draftOfStandIn(for path: String, _ dryRun: DryRun) throws -> FileDraft {
@@ -36,7 +62,7 @@ extension JobFiles {
             guard let free else { throw overwrite.refusal(of: wanted) }
             let stored = try store(content, as: free)
             let object = try ObjectPath(free)
-            if object == nil { try markFolder(of: free) }
+            try markChange(of: free)
             if object?.collection != Self.loopCollection {
                 dryRun.mention(wanted, note: free == wanted ? nil : "It would be named \(free).", bytes: content.size)
             }
@@ -48,14 +74,6 @@ extension JobFiles {
         if try objects.find(Self.standIn(of: path)) != nil { return true }
         if let object = try ObjectPath(path) { return try objects.find(object) != nil }
         return (try? folders.locate(path))?.facts != nil
-    }
-
-    private func markFolder(of path: String) throws {
-        let folder = AllowedFolders.plain(AllowedFolders.names(in: path).dropLast().joined(separator: "/")) + "/"
-        guard try objects.find(Self.standIn(of: folder)) == nil else { return }
-        let mark = try ScratchFile()
-        try mark.write(Array(folder.utf8))
-        _ = try store(mark.source(), as: folder)
     }
 
     private func store(_ content: FileSource, as path: String) throws -> ObjectPath {

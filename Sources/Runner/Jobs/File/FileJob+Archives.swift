@@ -42,7 +42,7 @@ extension FileJob {
             } else if let written = try files.standIn(for: path) {
                 try write(written, as: written.name)
             } else {
-                try files.checkIsListable(path)
+                try files.checkIsListable(path, isDeep: true)
                 let source = try files.folders.locate(path).warnIfOutdated(attempt)
                 try add(source, as: AllowedFolders.names(in: source.path).suffix(1))
             }

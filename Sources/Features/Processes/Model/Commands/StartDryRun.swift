@@ -26,6 +26,8 @@ extension Command.StartDryRun: EngineCommand, FieldCoded {
 
     /// So many earlier dry runs of a bundle are searched for the same model.
     private static let reuseLimit = 20
+    /// For one bundle. Ended runs refer to them, so they are permanent, like deployed versions.
+    private static let versionLimit: Int32 = 5_000
 
     package mutating func fields<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {
         try visitor.packed("resources", &resources)
@@ -69,13 +71,21 @@ extension Command.StartDryRun: EngineCommand, FieldCoded {
         for known in lowest where known.isDryRun && known.resourceHash == hash {
             if try execution.state.resource(known.resourceKey)?.content == file.content { return known }
         }
+        // Clients write -1 for the latest version.
+        let number = min(lowest.first?.version ?? 0, -1) - 1
+        guard -number - 1 <= Self.versionLimit else {
+            throw Rejection(
+                .invalidState,
+                "The bundle '\(model.id)' has had dry runs of \(Self.versionLimit) different files, the limit. "
+                    + "Give it another name for further dry runs"
+            )
+        }
         let resource = ResourceRecord(key: execution.newKey(), name: file.name, content: file.content)
         try execution.emit(ResourceAdded(resource))
         let definition = DefinitionRecord(
             key: execution.newKey(),
             processID: model.id,
-            // Clients write -1 for the latest version.
-            version: min(lowest.first?.version ?? 0, -1) - 1,
+            version: number,
             tenantID: tenantID,
             name: model.name,
             versionTag: DefinitionRecord.dryRunTag,
