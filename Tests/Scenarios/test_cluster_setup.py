@@ -176,7 +176,7 @@ class SetupTests(unittest.TestCase):
         wait_for("the replacement", lambda: first.roles() == {1: "voter", 2: "voter", 4: "voter"})
 
         with self.subTest("a removal revokes the runner's token, and names the administrator's"):
-            removal = json.loads(second.cli("cluster", "remove", 1, "--json"))
+            removal = json.loads(first.cli("cluster", "remove", 1, "--json"))
             tokens = {item["name"]: item["tokenId"] for item in json.loads(second.ask("POST", "/tokens/search", {}, "ada")[1])["items"]}
             self.assertEqual(set(tokens), {"runner of node 2", "set-up of node 1"})
             self.assertEqual(removal["stillHas"][0]["remedy"], f"thalweg tokens revoke {tokens['set-up of node 1']}")
@@ -189,7 +189,7 @@ class SetupTests(unittest.TestCase):
             self.assertIn("choose one of ada", second.run(*reset, "thalweg-runner", input="another password").stderr)
             second.cli(*reset, "ada", input="another password")
             self.assertEqual(spare.ask("GET", "/cluster/members", login="ada")[0], 401)
-            self.assertIn("RESET PASSWORD", spare.cli("audit", "--json", env=spare.environment | {"THALWEG_PASSWORD": "another password"}))
+            self.assertIn("RESET PASSWORD", spare.cli("audit", "list", "--json", env=spare.environment | {"THALWEG_PASSWORD": "another password"}))
 
     def check_rotating_the_secrets_key(self, nodes):
         first = nodes[0]

@@ -76,14 +76,18 @@ extension KeyKeeper: RemovalFollowUp {
     nonisolated func remove(_ node: UInt64, _ call: Call, by removal: () async throws -> Void) async throws {
         // First, while the node's address is known.
         let tokens = try await MachineAccess(of: node, call).runnerTokens
-        try await removal()
-        guard !tokens.isEmpty else { return }
+        guard !tokens.isEmpty else { return try await removal() }
+        // A node that has removed itself can change nothing more. Without a majority, the removal will be refused.
+        let others = await call.backend.administration.members().filter { $0.node != node && $0.role == "voter" }
+        let revokesFirst = node == settings.nodeID && 2 * others.count(where: \.isConnected) > others.count
+        if !revokesFirst { try await removal() }
         do {
             try await call.revokeTokens(tokens)
-            call.note?.set(description: "revoked its runner's token \(tokens.joined(separator: ", "))")
-        } catch {
+        } catch  where !revokesFirst {
             let detail = "Node \(node) is removed, but its runner's token is not revoked yet. Repeat it on another node"
             throw Problem(status: 503, title: "UNAVAILABLE", detail: detail)
         }
+        call.note?.set(description: "revoked its runner's token \(tokens.joined(separator: ", "))")
+        if revokesFirst { try await removal() }
     }
 }

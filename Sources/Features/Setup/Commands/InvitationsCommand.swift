@@ -74,6 +74,6 @@ struct InvitationsCommand: AsyncParsableCommand {
 
 extension Session {
     fileprivate func invitations(_ method: APIRequest.Method, _ rest: String = "") async throws -> JSONValue {
-        try await connection.send(request(method, path: "/cluster/invitations" + rest, nil, about: "the invitations"))
+        try await connection.send(request(method, path: "/cluster/invitations" + rest, nil, about: "the invitation"))
     }
 }
