@@ -113,6 +113,31 @@ class Pruning(PruningCase):
         wait_for("the start", lambda: self.api.search("/v2/process-instances", processDefinitionId="invoicing", state="COMPLETED"))
         self.assertEqual(project.commit({}), ["delete process invoicing", "delete process seller"])
 
+    def test_a_rename_that_can_lose_events_is_warned_of(self):
+        by_message = start("posted", '<messageEventDefinition messageRef="m_posted"/>')
+        signal, roots = '<signalEventDefinition signalRef="s"/>', message("posted", "") + '<signal id="s" name="again"/>'
+
+        def books(name):
+            return {f"{name}.bpmn": model(name, "posted book end", by_message, roots=roots)}
+
+        def first_run(project, files):
+            project.commit(files)
+            self.api.call("POST", "/v2/messages/correlation", {"name": "posted", "correlationKey": project.name})
+
+        late = Project(self, "late")
+        first_run(late, books("ledger1"))
+        late.commit(books("ledger1") | books("ledger2"))
+        late.commit(books("ledger2"))
+        self.assertIn("ledger2.bpmn is not its successor for the message posted", str(self.result["warnings"]))
+        late.commit({})
+
+        partial = Project(self, "partial")
+        parts = by_message, start("heard", signal), f'<endEvent id="end">{signal}</endEvent>'
+        first_run(partial, {"ledger3.bpmn": model("ledger3", "posted book end, heard book", *parts, roots=roots)})
+        partial.commit(books("ledger4"))
+        self.assertIn("but a running instance may send the signal again", str(self.result["warnings"]))
+        partial.commit({})
+
     def test_what_stays_keeps_what_it_names(self):
         library, user = Project(self, "library"), Project(self, "user")
         shared = bundle("called") | bundle("timed") | bundle("unused") | {"a.dmn": decisions("rates", rate=1)}

@@ -23,6 +23,8 @@ struct Change {
     let id: ItemID
     var details: [String] = []
     var work: Work
+    /// What may be lost by it.
+    var warnings: [String] = []
 
     var changesTenant: Bool { if case .nothing = work { false } else { true } }
 

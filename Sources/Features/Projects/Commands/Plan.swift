@@ -77,6 +77,7 @@ struct Plan {
         for setting in Self.followedFirst(contents.settings) where setting.kind.needsResources { compare(setting) }
         if options.prunes { try checkNothingIsSkipped(of: project) }
         changes += try await pruning.changes()
+        warnings += changes.flatMap(\.warnings)
         warnings += self.ownership.warnings
         warnings += try await warningsOfStarts()
     }

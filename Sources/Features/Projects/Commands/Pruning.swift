@@ -41,7 +41,8 @@ struct Pruning {
         }
         var usage = try await usageByWhatStays(leftovers)
         let lasting = usage.reasons
-        try await addListeners(among: leftovers, to: &usage)
+        let handovers = try await handovers(of: leftovers)
+        for leftover in leftovers { usage.add(listener: leftover.id, of: handovers[leftover.id]?.orphaned ?? []) }
         let running = try await inventory.tenant.runningDefinitions()
         let ownKeys = Set(leftovers.flatMap { $0.item?.versions.map(\.key) ?? [] })
         for key in running {
@@ -57,7 +58,8 @@ struct Pruning {
         }
         var changes = moved
         for leftover in leftovers {
-            if let event = usage.started[leftover.id] {
+            let handover = handovers[leftover.id]
+            if let event = usage.started[leftover.id], handover?.hasSuccessor != true {
                 let reason = "a running instance may start it by the \(event), so its start events stay open"
                 changes.append(Change(keeping: leftover.id, because: reason))
                 continue
@@ -66,23 +68,29 @@ struct Pruning {
             let reason =
                 lasting[leftover.id] ?? (isRunning ? "it has running instances" : leftover.obstacle)
                 ?? usage.reasons[leftover.id]
-            changes.append(try await change(of: leftover, keptBecause: reason, isLasting: lasting[leftover.id] != nil))
+            var next = try await change(of: leftover, keptBecause: reason, isLasting: lasting[leftover.id] != nil)
+            if case .retire = next.work, let handover {
+                next.warnings = handover.warnings(isRunning: isRunning, awaited: usage.started[leftover.id])
+            }
+            changes.append(next)
         }
         return changes
     }
 
-    /// A renamed process is no listener, because its successor takes over its events.
-    private func addListeners(among leftovers: [Leftover], to usage: inout Usage) async throws {
-        var takenOver: Set<ItemID> = []
-        for (resource, ids) in zip(contents.resources, contents.identities) {
-            guard let new = ids.first(where: { $0.kind == ItemID.process && inventory.item($0)?.isRetired != false })
-            else { continue }
-            takenOver.formUnion(Needs(ofFile: resource.stored.content, new).startedBy)
+    /// For each process among the leftovers that is not retired yet.
+    private func handovers(of leftovers: [Leftover]) async throws -> [ItemID: Handover] {
+        let files = zip(contents.resources, contents.identities).compactMap { resource, ids -> Handover.File? in
+            let processes = ids.filter { $0.kind == ItemID.process }
+            guard let first = processes.first else { return nil }
+            let events = Needs(ofFile: resource.stored.content, first).startedBy
+            return Handover.File(path: resource.path, events: events, deployed: processes.map(inventory.item))
         }
-        for leftover in leftovers where leftover.id.kind == ItemID.process && leftover.item?.isRetired == false {
-            let events = try await needs(of: leftover).startedBy
-            if events.isDisjoint(with: takenOver) { usage.add(listener: leftover.id, of: events) }
+        var found: [ItemID: Handover] = [:]
+        for leftover in leftovers where leftover.id.kind == ItemID.process {
+            guard let item = leftover.item, !item.isRetired else { continue }
+            found[item.id] = Handover(of: item, events: try await needs(of: leftover).startedBy, to: files)
         }
+        return found
     }
 
     private func change(of leftover: Leftover, keptBecause reason: String?, isLasting: Bool) async throws -> Change {
