@@ -122,11 +122,14 @@ extension Evaluator {
     /// After a built-in function has given null.
     mutating func noteEmptied(_ function: String, _ arguments: [FEELValue]) {
         guard self.environment.findsDoubts, Evaluator.aggregates.contains(function) else { return }
+        // A missing list is no list with a null.
+        if arguments.count == 1, arguments[0].isNull { return }
         var values = arguments
         if arguments.count == 1, case .list(let elements) = arguments[0] { values = elements }
-        guard values.contains(where: \.isNull), let lost = values.first(where: { !$0.isNull }) else { return }
+        guard values.contains(where: \.isNull) else { return }
+        let lost = values.first { !$0.isNull } ?? .null
         var doubt = Evaluator.doubt(.nullOperand, "A null has emptied the result of \(function)()", lost, .null)
-        doubt.withDefault = .changesNothing
+        if lost.isNull { doubt.example = "all values are null" } else { doubt.withDefault = .changesNothing }
         self.trail.raise(doubt)
     }
 

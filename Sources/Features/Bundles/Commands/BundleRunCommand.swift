@@ -236,6 +236,10 @@ struct BundleRun {
             try await StepWarning.among(failed.items) + StepWarning.all(ofRun: self.key, self.session.connection)
         if !warnings.isEmpty { document["warnings"] = .array(warnings.map(\.json)) }
         for warning in warnings where !self.session.isJSON {
+            // The incident of a strict step repeats its first warning.
+            if incidents.contains(where: { $0.text("errorMessage").hasPrefix("WARNING: " + warning.message) }) {
+                continue
+            }
             Console.note(TerminalText.sanitized("warning: \(warning.line)"))
         }
         try self.session.show(document.value) {
@@ -257,8 +261,12 @@ struct BundleRun {
         guard hasJob || incident.text("errorType") != "UNHANDLED_ERROR_EVENT" else {
             return "    It cannot be retried. Cancel it with: thalweg cancel \(self.key)"
         }
-        return
-            "    Repair the cause, then: thalweg resolve \(incident.text("incidentKey"))\(hasJob ? " --retries 1" : "")"
+        let resolve = "thalweg resolve \(incident.text("incidentKey"))\(hasJob ? " --retries 1" : "")"
+        guard incident.text("errorMessage").hasPrefix("WARNING: ") else {
+            return "    Repair the cause, then: \(resolve)"
+        }
+        return "    Correct the data, then: \(resolve)\n"
+            + "    Or deploy a corrected bundle, then: thalweg bundle retry \(self.key)"
     }
 
     func outputs() async throws -> JSONValue? { try await self.variable("outputs") }

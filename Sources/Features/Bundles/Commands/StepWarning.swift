@@ -28,8 +28,11 @@ struct StepWarning: Hashable {
 
     /// The warnings about a run's own expressions. The server keeps them with the failed ones, which have no name.
     static func among(_ failedExpressions: [JSONValue]) -> [StepWarning] {
-        failedExpressions.map { StepWarning(elementID: $0.text("elementId"), line: $0.text("reason")[...]) }
-            .filter { $0.name != nil }
+        failedExpressions.compactMap { item in
+            let place = item.text("expression").isEmpty ? "" : "In '\(item.text("expression"))': "
+            let warning = StepWarning(elementID: item.text("elementId"), line: (place + item.text("reason"))[...])
+            return warning.name == nil ? nil : warning
+        }
     }
 
     /// The first ones of a run, each once. They are taken from the logs, because a step without an id keeps no result.

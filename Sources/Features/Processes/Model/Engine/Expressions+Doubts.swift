@@ -45,7 +45,8 @@ extension Expressions {
                 failures.removeAll { $0.reason == doubt.reason }
                 continue
             }
-            try rules.enforce(doubt.kind, "In '\(active.element.id)': \(doubt.reason). \(doubt.advice)")
+            let place = "In '\(active.element.id)', \(Self.quoted(source))"
+            try rules.enforce(doubt.kind, "\(place): \(doubt.reason). \(doubt.advice)")
             guard !failures.contains(where: { $0.reason == doubt.reason }) else { continue }
             var record = FailedExpressionRecord(processInstanceKey: active.instance.key, elementID: active.element.id)
             // The expression of a job's arguments is generated.

@@ -127,7 +127,7 @@ struct Expressions: EnginePart, EmitsEvents, UsesTransaction, UsesOutputCollecti
         )
     }
 
-    private static func quoted(_ source: String) -> String {
+    static func quoted(_ source: String) -> String {
         let text = source[...].trimmingSpaces()
         return "'\(text.prefix(200))\(text.count > 200 ? "…" : "")'"
     }
