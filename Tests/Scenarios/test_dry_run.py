@@ -98,8 +98,8 @@ class DryRuns(unittest.TestCase):
         self.assertEqual(outcomes(report), expected)
         nulls = sum(row["count"] is None for row in rows)
         columns = [
-            {"name": "sku", "types": {"string": 700}, "nulls": 0},
-            {"name": "count", "types": {"number": 700 - nulls}, "nulls": nulls},
+            {"name": "sku", "types": {"string": 700}, "nulls": 0, "empty": 0},
+            {"name": "count", "types": {"number": 700 - nulls}, "nulls": nulls, "empty": 0},
         ]
         for name in ("clean", "load", "send"):
             (target,) = report["steps"][name]["targets"]
@@ -154,11 +154,11 @@ class DryRuns(unittest.TestCase):
 
     def test_the_turns_of_a_loop_are_added_up(self):
         load = {"from": {"rows": ["=item"]}, "to": {"connection": "shop", "table": "absent"}}
-        items = [{"a": 1}, {"a": "1", "b": True}, {"a": None}]
+        items = [{"a": 1}, {"a": "1", "b": True}, {"a": None, "b": ""}]
         report = dry_run(self.thalweg, [{"each": items, "steps": [{"id": "load", "transform": load}, {"job": "tell"}]}])
         (target,) = report["steps"]["load"]["targets"]
-        columns = [(one["name"], one["types"], one["nulls"]) for one in target["columns"]]
-        self.assertEqual(columns, [("a", {"number": 1, "string": 1}, 1), ("b", {"boolean": 1}, 2)])
+        columns = [(one["name"], one["types"], one["nulls"], one["empty"]) for one in target["columns"]]
+        self.assertEqual(columns, [("a", {"number": 1, "string": 1}, 1, 0), ("b", {"boolean": 1}, 1, 1)])
         self.assertIn("does not exist", target["note"])
         self.assertEqual((target["rows"], report["steps"]["job-1"]["skipped"]), (items, 3))
 

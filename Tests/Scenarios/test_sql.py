@@ -255,6 +255,10 @@ class SQLTests(DatabaseCase):
                 self.assertEqual(step["targets"][0]["rows"], [{"id": 1, "name": "a"}, {"id": 2, "name": None}])
             counts = (sync["counts"]["inserted"], database.count("tried"), database.count("tried_copy"))
             self.assertEqual(counts, (2, 2, 0), database.name)
+            rows = [{"id": " 7", "name": "ü" * 9}, {"id": "abc", "name": "a"}, {"id": 8, "name": "a" * 10}]
+            step = {"transform": {"from": {"rows": rows}, "onError": "skip", "to": copy}}
+            (load,) = self.thalweg.run_bundle(json.dumps({"name": "tried", "steps": [step]}), "--dry-run")["steps"]
+            self.assertEqual(load["counts"], self.transform({"rows": rows}, copy, onError="skip").result())
 
     def test_a_missing_library_names_its_package(self):
         for database, library, package in [(self.postgres, "libpq.so.5", "libpq5"), (self.maria, "libodbc.so.2", "libodbc2")]:

@@ -30,6 +30,8 @@ package struct DryRunSkip: Error {
 package final class DryRun: Sendable {
     package enum ValueType: String, CaseIterable, Sendable {
         case string, number, boolean, date, time, datetime, list, object, binary, error
+        /// A text without characters, which is all that a file has for a missing value.
+        case empty
     }
 
     private struct Target {

@@ -21,7 +21,7 @@ enum DryRunRoutes {
 
     private static let target: Shape = [
         "name": .text, "note": .text.orNull, "bytes": .integer.orNull, "rowCount": .integer, "rows": [.variables],
-        "columns": [["name": .text, "types": .variables, "nulls": .integer]],
+        "columns": [["name": .text, "types": .variables, "empty nulls": .integer]],
     ]
 
     private static let job: Shape = ["elementId": .text, "hasRunner": .boolean]

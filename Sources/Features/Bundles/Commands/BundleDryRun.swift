@@ -113,12 +113,12 @@ struct BundleDryRun {
         for row in target.member("rows")?.arrayValue ?? [] {
             rows.append(columns.map { Self.cell(row.member($0.text("name"))) })
         }
-        var census = Table([.key("COLUMN"), .text("TYPES"), .number("NULL")])
+        var census = Table([.key("COLUMN"), .text("TYPES"), .number("NULL"), .number("EMPTY")])
         for column in columns {
             let types = Self.numbers(column.member("types"))
             let named = types.map { types.count == 1 ? $0.name : "\($0.name) (\(TerminalText.grouped($0.count)))" }
-            let nulls = column.member("nulls")?.integerValue ?? 0
-            census.append([column.text("name"), named.joined(separator: ", "), Self.share(nulls, of: total)])
+            let shares = ["nulls", "empty"].map { Self.share(column.member($0)?.integerValue ?? 0, of: total) }
+            census.append([column.text("name"), named.joined(separator: ", ")] + shares)
         }
         let width = self.session.terminal.width.map { $0 - 2 }
         return lines + [""] + rows.lines(fitting: width) + [""] + census.lines(fitting: width)

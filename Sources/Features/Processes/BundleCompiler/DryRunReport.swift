@@ -51,8 +51,10 @@ package struct DryRunReport: Sendable {
         var json: JSONValue {
             // A row that lacks a column counts as a null in it.
             let columns = self.columns.map { column in
-                JSONValue(members: [
-                    "name": .string(column.name), "types": .object(column.types.object),
+                var types = column.types.object
+                let empty = types.remove("empty") ?? .int(0)
+                return JSONValue(members: [
+                    "name": .string(column.name), "types": .object(types), "empty": empty,
                     "nulls": .int(self.rowCount - column.types.total),
                 ])
             }

@@ -47,7 +47,7 @@ package final class TableTrial {
                 parents.insert(try replacement.parent(places.map { values[$0] }, in: session.dialect))
                 if values.indices.allSatisfy({ places.contains($0) || values[$0].isEmpty }) { return false }
             }
-            for (column, value) in zip(columns, values) { _ = try column.fit(value, in: session.dialect) }
+            for (column, value) in zip(columns, values) { try column.checkInAdvance(value, in: session.dialect) }
         } catch let error as DatabaseError where error.kind == .data {
             throw RowFault(error.description)
         }
@@ -58,5 +58,25 @@ package final class TableTrial {
     package func deletedCount() throws -> Int? {
         guard let replacement, let session = found?.session else { return replaces ? 0 : nil }
         return try replacement.countChildren(of: Array(parents), in: session)
+    }
+}
+
+extension ColumnDescription {
+    /// Like `fit`, but also refuses what a load leaves to the server: a word for a number, or too long a text.
+    fileprivate func checkInAdvance(_ value: SQLValue, in dialect: Dialect) throws {
+        guard case .text(let text) = try fit(value, in: dialect), dialect != .sqlite else { return }
+        switch kind {
+        case .integer, .decimal, .float:
+            let words = text.split(whereSeparator: \.isWhitespace)
+            guard words.count != 1 || Double(words[0]) == nil else { return }
+            throw misfit("takes numbers, not \(quoted(text))")
+        case .text:
+            // Blanks beyond the length are dropped without an error.
+            guard let length, length > 0, text.unicodeScalars.dropFirst(length).contains(where: { $0 != " " }) else {
+                return
+            }
+            throw misfit("takes at most \(length) characters, not \(quoted(text))")
+        default: break
+        }
     }
 }

@@ -12,7 +12,7 @@ extension Row {
     fileprivate func type(at index: Int) -> DryRun.ValueType? {
         switch cells[index].kind {
         case .null: nil
-        case .text: .string
+        case .text: self[index].isEmpty ? .empty : .string
         case .number: .number
         case .boolean: .boolean
         case .date: .date

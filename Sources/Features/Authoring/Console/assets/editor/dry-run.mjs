@@ -12,7 +12,7 @@ import { linkTo } from '../route.mjs';
 import { hasText, t } from '../text.mjs';
 
 /**
- * @typedef {{name: string, types: Record<string, number>, nulls: number}} Column
+ * @typedef {{name: string, types: Record<string, number>, nulls: number, empty: number}} Column
  * @typedef {Record<string, unknown>} Row
  * @typedef {{name: string, note: ?string, bytes: ?number, rowCount: number, rows: Row[], columns: Column[]}} Target
  * @typedef {{elementId: string, action: string, outcome: string, reason: ?string, previewed: number, skipped: number,
@@ -43,14 +43,14 @@ const number = count => format(Intl.NumberFormat, {}).format(count);
 
 /**
  * Only none is 0%, and only all is 100%.
- * @param {number} nulls
+ * @param {number} count
  * @param {number} total
  * @returns {string}
  */
-function nullShare(nulls, total) {
-    if (nulls === 0) return '0%';
-    const percent = nulls === total ? 100 : Math.min(99, Math.round((100 * nulls) / total));
-    return `${percent === 0 ? '<1' : percent}% (${number(nulls)})`;
+function share(count, total) {
+    if (count === 0) return '0%';
+    const percent = count === total ? 100 : Math.min(99, Math.round((100 * count) / total));
+    return `${percent === 0 ? '<1' : percent}% (${number(count)})`;
 }
 
 /**
@@ -130,7 +130,8 @@ function targetView({ name, note, bytes, rowCount, rows, columns }) {
     const facts = [
         { title: t('preview.column'), cell: column => column.name },
         { title: t('preview.types'), cell: types },
-        { title: t('preview.nulls'), kind: 'number', cell: column => nullShare(column.nulls, rowCount) },
+        { title: t('preview.nulls'), kind: 'number', cell: column => share(column.nulls, rowCount) },
+        { title: t('preview.empty'), kind: 'number', cell: column => share(column.empty, rowCount) },
     ];
     const key = (/** @type {any} */ column) => column.name;
     const census = { title: t('preview.columns', { name }), columns: facts, items: columns, key };

@@ -34,6 +34,7 @@ export const dryRunTexts = {
     'preview.column': ['Column', 'Spalte'],
     'preview.types': ['Types', 'Typen'],
     'preview.nulls': ['Null', 'Null-Werte'],
+    'preview.empty': ['Empty', 'Leer'],
     'preview.more-targets': ['The step has further targets.', 'Der Schritt hat weitere Ziele.'],
     'preview.outputs': ['Outputs:', 'Ausgaben:'],
     'preview.open': ['Show its logs, or cancel it', 'Protokolle anzeigen oder abbrechen'],
