@@ -607,8 +607,8 @@ let targets: [Target] = [
         .cold,
         uses: [
             "Authentication", "BuiltInJobs", "ClusterCertificates", "CommandLineClient", "CommandParsing", "FeatureKit",
-            "Gateway", "HTTPAPI", "HTTPMessages", "Identifiers", "IdentityFeature", "JobSchema", "JSON", "Node",
-            "PluginHost", "ProcessKit", "SetupKeys", "StateMachine",
+            "Gateway", "HTTPAPI", "HTTPMessages", "Identifiers", "IdentityFeature", "JobSchema", "JSON",
+            "KeyRotationFeature", "Node", "PluginHost", "ProcessKit", "SetupKeys", "StateMachine",
         ]
     ),
     .library(

@@ -152,8 +152,12 @@ class SingleServer(unittest.TestCase):
         self.assertEqual(json.loads(site.cli("cluster", "rotate-secrets-key", "--json").stdout)["reencrypted"], len(names) + 4)
         self.assertEqual(site.in_force("alarms"), {1: ("(encrypted)", "cluster", False)})
 
+        def unreadable():
+            return [item["problem"] for item in site.api.call("GET", f"{own}/checkup")["findings"] if item["check"] == "secrets"]
+
         file.write_text(new)
         site.serve(1, *options)
+        self.assertEqual(unreadable(), [])
         site.api.call("POST", f"{own}/connections/shop/test")
         now, key = str(int(time.time())), base64.b64decode(SECRET.removeprefix("whsec_"))
         signature = base64.b64encode(hmac.digest(key, f"a.{now}.{{}}".encode(), "sha256")).decode()
@@ -161,6 +165,11 @@ class SingleServer(unittest.TestCase):
         self.assertEqual(site.api.send("POST", f"{own}/webhooks/hook", {}, headers=fields)[0], 200)
         delivery = wait_for("a delivery", lambda: [request for request in receiver.requests if "instance" in request.event["type"]])[0]
         self.assertEqual({name: delivery.headers[name] for name in headers}, {name: f"value of {name}" for name in headers})
+
+        site.cli("settings", "unset", "alarms")
+        file.write_text(old)
+        site.serve(1, *options)
+        self.assertRegex(unreadable()[0], f"secret 's0' .* and {len(names) - 2} more")
 
 
 class Cluster(unittest.TestCase):

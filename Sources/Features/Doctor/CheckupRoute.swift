@@ -6,6 +6,7 @@ import HTTPMessages
 import Identifiers
 import IdentityFeature
 import JSON
+import KeyRotationFeature
 import StateMachine
 
 /// What a node needs to check itself.
@@ -23,7 +24,7 @@ enum CheckupRoute {
     static let route = Route(
         .GET,
         "/thalweg/v1/checkup",
-        "Have this node check its disk, open files, certificate, directory and identity provider",
+        "Have this node check its disk, open files, certificate, secrets key, directory and identity provider",
         needs: .administrator,
         gives: ["time": .integer, "findings": [["check problem fix": .text]]],
         note: "`time` is the node's clock, in milliseconds",
@@ -39,9 +40,28 @@ enum CheckupRoute {
         guard var found = local else { throw Problem.tooMany("Other checkups are running. Retry") }
         let logins = await (call.backend.gate as? Gatekeeper)?.loginProblems() ?? []
         found += logins.map { Diagnosis($0.check, $0.problem, fix: $0.fix) }
+        found += await credentials(call)
         return .json(
             JSONValue(members: ["time": .int(SystemClock.now.rawValue), "findings": .array(found.map(\.json))])
         )
+    }
+
+    private static func credentials(_ call: Call) async -> [Diagnosis] {
+        let titles: [String]
+        do {
+            titles = try await call.unreadableCredentials()
+        } catch {
+            // The other checks must work without a quorum.
+            let problem = "The stored credentials cannot be checked now."
+            return [Diagnosis("secrets", problem, fix: "See 'thalweg status', then run this again.")]
+        }
+        guard !titles.isEmpty else { return [] }
+        let others = titles.count > 5 ? " and \(titles.count - 5) more" : ""
+        let problem = "This node has no key that decrypts \(titles.prefix(5).joined(separator: ", "))\(others)."
+        let fix =
+            "Add the key from a newer recovery kit or another node to the secrets key file, and restart the node. "
+            + "If that key is lost, set them again."
+        return [Diagnosis("secrets", problem, fix: fix)]
     }
 
     private static func check(_ certificate: String?) -> [Diagnosis] {

@@ -45,12 +45,12 @@ struct Rotation {
 
     private mutating func run() async throws -> Response {
         // Rejected while a member runs an earlier release, before anything has changed.
-        _ = try await submit(ListSealedValues(SealedValue.kinds[0], after: nil))
+        _ = try await call.submitForRotation(ListSealedValues(SealedValue.kinds[0], after: nil))
         let before = holder.box.keyID
         let keyID = try await distributeKey()
         _ = try await holder.takeEverywhere(KeyStep(keyID: keyID))
         call.note?.set(description: "secrets key \(keyID)")
-        for kind in SealedValue.kinds { try await reseal(kind) }
+        try await reseal()
         let settings = try await call.resealSettings()
         count += Int64(settings.count)
         unreadable += settings.unreadable.map { "setting '\($0)'" }
@@ -98,28 +98,18 @@ struct Rotation {
         return keyID
     }
 
-    private mutating func reseal(_ kind: String) async throws {
-        var after: Key?
-        repeat {
-            guard let page = try await submit(ListSealedValues(kind, after: after)).as(SealedValues.self) else {
-                throw Call.unexpectedAnswer(ListSealedValues.name)
+    private mutating func reseal() async throws {
+        var count: Int64 = 0
+        var unreadable: [String] = []
+        try await call.forEachSealedValue { [call, holder] value in
+            guard let sealed = holder.box.resealed(value.sealed, context: value.context) else {
+                return unreadable.append(value.title)
             }
-            for value in page.values {
-                guard let sealed = holder.box.resealed(value.sealed, context: value.context) else {
-                    unreadable.append(value.title)
-                    continue
-                }
-                guard sealed != value.sealed else { continue }
-                _ = try await submit(ReplaceSealedValue(value, by: sealed))
-                count += 1
-            }
-            after = page.next
-        } while after != nil
-    }
-
-    private func submit(_ command: some CommandKind) async throws -> Answer {
-        let answer = try await call.submitAsNode(command)
-        if case .rejected(let rejection) = answer { throw Call.rejected(rejection, type(of: command).name) }
-        return answer
+            guard sealed != value.sealed else { return }
+            _ = try await call.submitForRotation(ReplaceSealedValue(value, by: sealed))
+            count += 1
+        }
+        self.count += count
+        self.unreadable += unreadable
     }
 }

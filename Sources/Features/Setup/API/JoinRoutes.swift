@@ -117,7 +117,9 @@ enum JoinRoutes {
         let peer = try await keeper.options(forReplacing: newcomer.replaces, among: members)
         var warnings: [String] = []
         for lost in newcomer.replaces {
-            warnings += try await MachineAccess(of: lost, call).lasting.map {
+            let access = try await MachineAccess(of: lost, call)
+            if !access.runnerTokens.isEmpty { warnings.append("The token of node \(lost)'s runner is revoked now.") }
+            warnings += access.lasting.map {
                 "The machine of node \(lost) still has \($0.description). If it may be in wrong hands: \($0.remedy)"
             }
         }

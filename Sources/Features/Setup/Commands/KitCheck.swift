@@ -38,9 +38,14 @@ struct KitCheck {
             )
         }
         if !noted.secretsKeyIDs.allSatisfy(own.secretsKeyIDs.contains) {
+            // The first key encrypts.
+            let effect =
+                noted.secretsKeyIDs.prefix(1).allSatisfy(own.secretsKeyIDs.contains)
+                ? "so some secrets may be unreadable"
+                : "namely the one in use. Jobs cannot use the stored credentials, which 'thalweg doctor' lists"
             warnings.append(
-                "The recovery kit is stale: it lacks a secrets key that the backup's node had, so some secrets may be "
-                    + "unreadable. \(remedy) add the key to \(machine.keys.secretsFile) and restart the node, or set "
+                "The recovery kit is stale: it lacks a secrets key that the backup's node had, "
+                    + "\(effect). \(remedy) add the key to \(machine.keys.secretsFile) and restart the node, or set "
                     + "those secrets again."
             )
         }

@@ -22,10 +22,10 @@ struct RotateSecretsKeyCommand: AsyncParsableCommand {
 
     func run() async throws {
         try await common.perform { session in
-            var request = APIRequest.own("secrets-key-rotation", about: "the secrets key")
+            var request = APIRequest.own("secrets-key-rotation", about: "the cluster")
             request.timeout = .seconds(1_800)
             let answer = try await session.withProgress({ "encrypting with the new key" }) { [request] in
-                try await session.connection.send(request)
+                try await session.connection.sendSinceLevel5(request)
             }
             try session.show(answer) {
                 [
