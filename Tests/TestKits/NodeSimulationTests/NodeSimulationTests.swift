@@ -135,16 +135,16 @@ import Tiers
 
     /// The seed to try first for each mistake. Any change of what nodes write moves the faults of all seeds.
     static let planted: [(defect: Defect, seed: UInt64)] = [
-        (.answersBeforeCommit, 1), (.appliedIndexApart, 1), (.cacheTrustedAtOpen, 3), (.dispatchesBeforeCommit, 7),
+        (.answersBeforeCommit, 1), (.appliedIndexApart, 2), (.cacheTrustedAtOpen, 3), (.dispatchesBeforeCommit, 75),
         (.givenUpPagesTrusted, 3), (.noSync, 1), (.unboundedInstances, 3), (.sessionsLostInSnapshot, 6),
-        (.wallClockTime, 7), (.keysDroppedEarly, 2), (.deploymentsForgotten, 2), (.activationsRepeatedBlindly, 66),
-        (.awaitedResultsDropped, 22), (.deadlinesWaitForDisk, 16), (.batchesWithoutEnd, 3),
-        (.crashMarksForgottenEarly, 8), (.promotionInOneGroup, 34), (.logCutUnderSnapshot, 47),
-        (.leaderDigestIsTruth, 38), (.damagedStateServes, 13), (.repairedStateNotCompared, 65),
+        (.wallClockTime, 8), (.keysDroppedEarly, 2), (.deploymentsForgotten, 2), (.activationsRepeatedBlindly, 66),
+        (.awaitedResultsDropped, 22), (.deadlinesWaitForDisk, 22), (.batchesWithoutEnd, 3),
+        (.crashMarksForgottenEarly, 15), (.promotionInOneGroup, 8), (.logCutUnderSnapshot, 34),
+        (.leaderDigestIsTruth, 38), (.damagedStateServes, 14), (.repairedStateNotCompared, 65),
         (.voidsWithoutMajority, 66), (.checkVotesCountedTwice, 55),
-        (.pageSumsSkipped, 83), (.gapInEventStream, 11),
+        (.pageSumsSkipped, 83), (.gapInEventStream, 8),
         (.addedGroupsNotSearched, 2), (.cursorsOfOneGroup, 2), (.lastOccurrenceDropped, 2),
-        (.dateOfStartKept, 1), (.dateConfirmedAlone, 1), (.stopsWithoutProbes, 1),
+        (.dateOfStartKept, 1), (.dateConfirmedAlone, 1), (.stopsWithoutProbes, 5),
     ]
 
     @Test(arguments: Self.planted) func `a planted mistake is caught`(defect: Defect, seed: UInt64) {
