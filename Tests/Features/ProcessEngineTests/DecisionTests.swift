@@ -330,7 +330,7 @@ import Testing
     }
 
     @Test func `a bundle decides, and hands the result to an approval with a form`() throws {
-        try upgradedScenario { engine in
+        try upgradedScenario(level: 5) { engine in
             let files = try engine.deploy([table(), .example("check-quote.form")]).files
             try engine.deploy(bundle: text(try DeploymentResource.example("quote.bundle.yaml").content))
 

@@ -21,7 +21,7 @@ import Testing
     func `a strict run stops at a warning, unless a group around the step accepts it`(source: String, name: String)
         throws
     {
-        try scenario { engine in
+        try upgradedScenario(level: 5) { engine in
             let step = "{id: x, set: '=\(source)'}"
             var run = try engine.run(bundle: Self.bundle(step), Self.orders)
             if !name.isEmpty {
@@ -34,7 +34,7 @@ import Testing
     }
 
     @Test func `an item of a loop and the result of a built-in job may lack a member`() throws {
-        try scenario { engine in
+        try upgradedScenario(level: 5) { engine in
             let steps = """
                 {each: orders, steps: [{id: note, set: =item.note}]}, {id: got, http: 'https://a.example'},
                   {id: said, set: =got.warnings}
@@ -49,7 +49,7 @@ import Testing
     }
 
     @Test func `another run goes on, and records the warning without a value`() throws {
-        try scenario { engine in
+        try upgradedScenario(level: 5) { engine in
             let steps = "{id: x, set: '=count(orders[total > 50])'}, job: last"
             _ = try engine.run(bundle: Self.bundle(steps, top: "strict: false"), Self.orders)
 
