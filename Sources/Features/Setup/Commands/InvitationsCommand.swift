@@ -19,10 +19,11 @@ struct InvitationsCommand: AsyncParsableCommand {
             discussion: "Example:\n  thalweg cluster invitations list"
         )
 
+        @OptionGroup var watch: WatchOption
         @OptionGroup var common: CommonOptions
 
         func run() async throws {
-            try await common.perform { session in
+            try await common.perform(watch) { session in
                 let answer = try await session.invitations(.get)
                 var table = Table([.key("KEY"), .text("INVITED BY"), .text("NODES LEFT"), .time("EXPIRES")])
                 for item in answer["items"].arrayValue ?? [] {
