@@ -33,6 +33,10 @@ private func field(
 
 private let instances = "/v2/process-instances/search"
 private let nothing = SearchFilter.compare(field: 0, .exists, values: [.integer(0)])
+private let notOfDryRun = SearchFilter.any([
+    field(.processDefinition, "version", .greater, .integer(0)),
+    field(.processDefinition, "versionTag", .notEqual, .text("dry-run")),
+])
 
 private let filters: [FilterCase] = [
     FilterCase(.processInstance, instances, "{}", []),
@@ -137,6 +141,7 @@ private let filters: [FilterCase] = [
         "/v2/process-definitions/search",
         #"{"isLatestVersion":true,"state":"ACTIVE"}"#,
         [
+            notOfDryRun,
             field(.processDefinition, "isLatestVersion", .equal, .integer(1)),
             field(.processDefinition, "state", .equal, .text("ACTIVE")),
         ]
@@ -146,11 +151,12 @@ private let filters: [FilterCase] = [
         "/v2/process-definitions/search",
         #"{"state":{"$in":["DRAINING","DELETED"]}}"#,
         [
+            notOfDryRun,
             .compare(
                 field: View.processDefinition.position("state"),
                 .in,
                 values: [.text("DRAINING"), .text("DELETED")]
-            )
+            ),
         ]
     ),
     FilterCase(
@@ -232,7 +238,7 @@ private let filters: [FilterCase] = [
         .processDefinition,
         "/v2/process-definitions/search",
         #"{"state":{"$in":[]}}"#,
-        [.compare(field: View.processDefinition.position("state"), .in, values: [])]
+        [notOfDryRun, .compare(field: View.processDefinition.position("state"), .in, values: [])]
     ),
     FilterCase(
         .userTask,
