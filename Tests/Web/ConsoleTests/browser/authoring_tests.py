@@ -77,6 +77,7 @@ class EditorTests(BrowserTest):
         expect(page.locator(".dry-run")).to_contain_text("The dry run has completed")
         source.press("Control+End")
         shown = page.locator(".dry-run details[open]")
+        expect(shown).to_have_count(1)
         expect(shown).to_have_attribute("data-step", "rows")
         expect(shown.get_by_role("row")).to_contain_text([json.dumps(MARKUP, ensure_ascii=False), "50% (1)"])
         self.look(page, "editor-dry-run")
