@@ -27,6 +27,7 @@ import Testing
             if !name.isEmpty {
                 let message = try engine.incident(run).message
                 #expect(message.hasPrefix("WARNING: ") && message.contains("'accept: [\(name)]'"), "\(message)")
+                #expect(message.contains(source))
                 run = try engine.run(bundle: Self.bundle("{accept: [\(name)], steps: [\(step)]}"), Self.orders)
             }
             #expect(try engine.instanceState(run) == .completed)
@@ -41,10 +42,19 @@ import Testing
                 """
             let run = try engine.run(bundle: Self.bundle(steps), Self.orders)
             let job = try engine.job("thalweg:http")
-            // By this text, the job is kept from a runner that would ignore it.
-            #expect(job.customHeaders.firstRange(of: #""strict":"true""#.utf8) != nil)
             try engine.complete(job.key, ["result": "{}"])
             #expect(try engine.instanceState(run) == .completed)
+        }
+    }
+
+    @Test(arguments: [true, false])
+    func `a runner of an earlier release gets no strict job`(isStrict: Bool) throws {
+        try upgradedScenario(level: 5) { engine in
+            let bundle = Self.bundle("http: 'https://a.example'", top: "strict: \(isStrict)")
+            _ = try engine.run(bundle: bundle, Self.orders)
+
+            let jobs = try engine.activate("thalweg:http", worker: "runner-old", withLease: true)
+            #expect(jobs.isEmpty == isStrict)
         }
     }
 

@@ -24,8 +24,7 @@ steps:
         invoice:
           from:
             connection: erp
-            query: >
-              select number, amount, currency from invoice where number not in
+            query: select number, amount, currency from invoice where number not in
               (select invoice from payment where outcome = 'paid' and file <> :file) order by number
             parameters: {file: =content.hash}
           key: [number]
@@ -41,8 +40,7 @@ steps:
       to: {connection: erp, table: payment, key: [file, line]}
   - sql:
       connection: erp
-      statement: >
-        update payment set outcome = 'paid twice' where file = :file and outcome = 'paid' and line not in
+      statement: update payment set outcome = 'paid twice' where file = :file and outcome = 'paid' and line not in
         (select min(line) from payment where file = :file and outcome = 'paid' group by invoice)
       parameters: {file: =content.hash}
   - id: totals
