@@ -171,6 +171,7 @@ class SetupTests(unittest.TestCase):
         replacement = spare.setup("--join", token, "--replace", 3)
         self.assertEqual((replacement["nodeId"], "--site=south" in replacement["copiedOptions"]), (4, True))
         self.assertIn("The machine of node 3 still has the secrets key", " ".join(replacement["warnings"]))
+        self.assertIn("The token of node 3's runner is revoked now.", replacement["warnings"])
         self.assertEqual((spare.keys / "secrets.key").read_text(), (first.keys / "secrets.key").read_text())
         spare.start()
         wait_for("the replacement", lambda: first.roles() == {1: "voter", 2: "voter", 4: "voter"})
