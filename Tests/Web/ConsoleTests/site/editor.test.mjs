@@ -20,12 +20,12 @@ let state = 1;
 const below = count => (state = (state * 48_271) % 2_147_483_647) % count;
 
 test('keys are offered where the schema has them, in block and in flow style', () => {
-    assert.deepEqual(offered('name: a\nst§'), ['steps']);
+    assert.deepEqual(offered('name: a\nst§'), ['strict', 'steps']);
     assert.deepEqual(offered('steps:\n- id: a\n  htt§\n'), ['http']);
     assert.deepEqual(offered('steps:\n  - shell:\n      scr§\n'), ['script']);
     assert.deepEqual(offered('steps:\n  - parallel:\n      - {id: a, retry: {att§}}\n'), ['attempts']);
     assert.deepEqual(offered('steps:\n  - {id: a,\n     http: {url: "a, b", meth§'), ['method']);
-    assert.deepEqual(offered('steps:\n  - set: 1\n    id: a\n    §\n'), ['title', 'if', 'else']);
+    assert.deepEqual(offered('steps:\n  - set: 1\n    id: a\n    §\n'), ['title', 'if', 'else', 'accept']);
 });
 
 test('values and names are offered, but nothing in scripts and comments', () => {
