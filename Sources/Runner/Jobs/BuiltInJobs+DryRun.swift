@@ -33,6 +33,7 @@ extension BuiltInJobs {
     /// The members of results that can be added up over the turns of a loop.
     private static let countNames: Set = [
         "read", "written", "skipped", "unmatched", "count", "pages", "files", "inserted", "updated", "deleted",
+        "childless",
         "unchanged", "quarantined",
     ]
 
@@ -101,9 +102,9 @@ extension TransformJob: DryRunJob {
 
     /// Reads all rows for a table or an HTTP server, and sends none.
     ///
-    /// - Returns: the final counts, and how many rows `replace` would delete.
+    /// - Returns: the final counts, how many rows `replace` would delete, and how many only name a parent.
     static func preview(_ flow: RowFlow, to: JobArguments, in dryRun: DryRun, _ context: JobContext) throws
-        -> (end: RowFlow.Position, deleted: Int?)
+        -> (end: RowFlow.Position, deleted: Int?, childless: Int)
     {
         let table = try Destination(to, context.attempt) == .table ? TableTrial(to, context) : nil
         let place = try table == nil ? to.text("url").map { String($0.prefix { $0 != "?" }) } : to.text("table")
@@ -117,6 +118,6 @@ extension TransformJob: DryRunJob {
         while try flow.next(take) {}
         var end = flow.position
         end.written -= childless
-        return (end, try table?.deletedCount())
+        return (end, try table?.deletedCount(), childless)
     }
 }

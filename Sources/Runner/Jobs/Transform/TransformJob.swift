@@ -65,6 +65,7 @@ struct TransformJob {
             let read = try openFlow()
             let preview = try Self.preview(read, to: to, in: dryRun, context)
             if let deleted = preview.deleted { result.set("deleted", .count(deleted)) }
+            if preview.childless > 0 { result.set("childless", .count(preview.childless)) }
             (end, flow) = (preview.end, read)
         } else if let to, let checkpoint, try Destination(to, attempt) == .table {
             let load = try TableLoad(to, context, name: checkpoint.jobName)
