@@ -47,12 +47,6 @@ class StandbyTests(unittest.TestCase):
         sites.link.is_cut = False
         sites.wait_for_roles(sites.north, sites.south)
         assert_has(south, *before, after)
-        folder = f"node{sites.south[0]}/{report['keptIn']}"
-        entries = "".join(
-            sites.run("log", "show", "--data", folder, "--group", str(group), "--from", str(index + 1), "--all", "--events")
-            for group, index in kept.items()
-        )
-        self.assertEqual({name for name in lost.acknowledged if f'"{name}"' not in entries}, set())
 
         def summaries(kind):
             return [item["summary"] for item in north.call("GET", "/thalweg/v1/alarms?all=true")["items"] if item["kind"] == kind]
@@ -61,6 +55,14 @@ class StandbyTests(unittest.TestCase):
         count = int(re.search(r"(\d+) started instances", wait_for("the count", lambda: summaries("work-set-aside"))[0])[1])
         self.assertLessEqual(0, count - len(lost.acknowledged))
         self.assertLessEqual(count - len(lost.acknowledged), len(lost.unknown))
+
+        # The node has locked this log while it counted.
+        folder = f"node{sites.south[0]}/{report['keptIn']}"
+        entries = "".join(
+            sites.run("log", "show", "--data", folder, "--group", str(group), "--from", str(index + 1), "--all", "--events")
+            for group, index in kept.items()
+        )
+        self.assertEqual({name for name in lost.acknowledged if f'"{name}"' not in entries}, set())
 
         back = self.switch_over(sites, 1, "south")
         sites.wait_for_roles(sites.south, sites.north)

@@ -53,8 +53,9 @@ final class AlarmMemoryKeeper: Sendable {
         var saved = earlier
         var unreported = SetAsideData(unreportedOn: base)
         var (isSubmitted, isFailing) = (false, false)
+        let lastTry = ContinuousClock.now + .seconds(60)
         while signal.rest(seconds: 0.5) {
-            if let data = unreported, !isSubmitted, let news = news(of: data) {
+            if let data = unreported, !isSubmitted, let news = news(of: data, mayRetry: .now < lastTry) {
                 runner.monitor.withLock { $0.submit(news) }
                 isSubmitted = true
             }
@@ -82,8 +83,8 @@ final class AlarmMemoryKeeper: Sendable {
         try DataFolder.writeDurably(writer.bytes, to: Self.fileName, in: base.folder.path)
     }
 
-    /// Nil until the node has the state of group 0.
-    private func news(of data: SetAsideData) -> [AlarmRecord]? {
+    /// Nil until the node has the state of group 0, and has read the log that it has set aside.
+    private func news(of data: SetAsideData, mayRetry: Bool) -> [AlarmRecord]? {
         let (members, now) = (sensors.facts.members, GroupTime(by: runner.now))
         guard !members.isEmpty else { return nil }
         if data.hasTakenOver {
@@ -101,6 +102,8 @@ final class AlarmMemoryKeeper: Sendable {
             }
             text = work.summary(firstIndexes: firstIndexes)
         } catch {
+            // A command that inspects this log locks it meanwhile.
+            if mayRetry { return nil }
             base.logger.error("cannot count the work that was set aside", metadata: ["error": "\(error)"])
             text = "an unknown amount, because its log cannot be read"
         }
