@@ -89,7 +89,7 @@ def main() -> int:
     signal.signal(signal.SIGTERM, signal.default_int_handler)
 
     schedules, left_out = plan(arguments, seed)
-    scheduler = Scheduler(LOGS, limit_seconds=3600 if arguments.long or arguments.seed_minutes else 2700)
+    scheduler = Scheduler(LOGS, limit_seconds=3600)
     before = machine_seconds()
     runs: list[Run] = []
     not_run: list[Job] = []
