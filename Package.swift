@@ -1169,7 +1169,7 @@ let targets: [Target] = [
         "Features/SchedulesTests",
         uses: [
             "FEEL", "Hashing", "Identifiers", "JSON", "PlainState", "Randomness", "Records", "Runners", "Schedules",
-            "StateMachine", "Subscriptions", "Tiers",
+            "StateMachine", "Subscriptions",
         ]
     ),
 

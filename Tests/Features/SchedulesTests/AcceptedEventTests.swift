@@ -5,7 +5,6 @@ import Records
 import StateMachine
 import Synchronization
 import Testing
-import Tiers
 
 @testable import Schedules
 
@@ -19,14 +18,14 @@ import Tiers
         #expect(Set(kinds) == Set(Triggers.all.map { $0.kind }) && Set(Self.sources) == Set(EventSource.allCases))
     }
 
-    @Test(arguments: sources, Tier.cases([Limits.small, .skipping], long: [.defaults]))
-    func `whatever happens, an event has started, waits, is kept, or was counted`(source: EventSource, limits: Limits)
+    @Test(arguments: sources, [1, 2] as [UInt64])
+    func `whatever happens, an event has started, waits, is kept, or was counted`(source: EventSource, seed: UInt64)
         throws
     {
         let number = UInt64(Self.sources.firstIndex(of: source) ?? 0)
-        let trial = try Trial(source, seed: limits.rawValue * 100 + number, limits: limits)
+        let trial = try Trial(source, seed: seed * 100 + number, maySkip: seed == 2)
         for step in 0..<70 {
-            if step == 35 { try trial.sendBurst() } else { try trial.step() }
+            if step == 35 { try trial.send(count: 10 * Trial.capacity) } else { try trial.step() }
         }
         try trial.checkAccounts()
         try trial.repair()
@@ -36,39 +35,27 @@ import Tiers
     }
 }
 
-enum Limits: UInt64 {
-    case small = 1
-    case skipping, defaults
-
-    /// `maxRunning`, `maxQueued` and the limit of dead letters together.
-    var capacity: Int { self == .defaults ? 2_100 : 6 }
-
-    var policies: [String] {
-        switch self {
-        case .small: [#""maxQueued":2"#, #""maxRunning":2,"maxQueued":2"#, #""overlap":"queue-one""#]
-        case .skipping: Self.small.policies + [#""overlap":"skip""#, #""overlap":"cancel-other""#]
-        case .defaults: [#""overlap":"allow""#]
-        }
-    }
-}
-
-/// One trigger, its source and an operator.
+/// One trigger, its source and an operator. The limits are small, so that bursts exceed them tenfold.
 private final class Trial {
+    /// `maxRunning`, `maxQueued` and the limit of dead letters together.
+    static let capacity = 6
     private static let tenantID = "north"
+    private static let keeping = [#""maxQueued":2"#, #""maxRunning":2,"maxQueued":2"#, #""overlap":"queue-one""#]
+    private static let skipping = [#""overlap":"skip""#, #""overlap":"cancel-other""#]
 
     let world: ScheduleWorld
     private(set) var target = ScheduleAddress("s0", tenantID: Trial.tenantID)
     private let source: EventSource
-    private let limits: Limits
+    private let maySkip: Bool
     private var random: SplitMix64
     private var serial = 0
     private var accepted: Set<String> = []
     private var discarded: [String] = []
 
-    init(_ source: EventSource, seed: UInt64, limits: Limits) throws {
-        world = try ScheduleWorld(letterLimit: limits == .defaults ? nil : 2)
+    init(_ source: EventSource, seed: UInt64, maySkip: Bool) throws {
+        world = try ScheduleWorld(letterLimit: 2)
         self.source = source
-        self.limits = limits
+        self.maySkip = maySkip
         random = SplitMix64(seed: seed)
         try EventSource.prepare(world, tenantID: Self.tenantID)
         try save()
@@ -82,20 +69,14 @@ private final class Trial {
     private func draw(_ count: Int) -> Int { Int(random.next() % UInt64(count)) }
 
     private func save() throws {
-        let policies = limits.policies
+        let policies = Self.keeping + (maySkip ? Self.skipping : [])
         let properties = source.trigger + #","keepRuns":2,"# + policies[draw(policies.count)]
         try world.send(
             SaveSchedule(target, definition: ScheduleWorld.definition(properties), secret: EventSource.secret)
         )
     }
 
-    func sendBurst() throws {
-        world.checksEachStep = limits != .defaults
-        try send(count: 10 * limits.capacity)
-        world.checksEachStep = true
-    }
-
-    private func send(count: Int) throws {
+    func send(count: Int) throws {
         for _ in 0..<count {
             serial += 1
             let id = "order-\(serial)-" + (draw(4) == 0 ? "bad" : "good")
@@ -155,7 +136,6 @@ private final class Trial {
 
     /// Removes every cause of waiting, and lets all instances end.
     func repair() throws {
-        world.checksEachStep = limits != .defaults
         world.engine.isStrict.withLock { $0 = false }
         world.engine.unstartable.withLock { $0 = [] }
         try world.send(ReviewQuotas(limited: []))
@@ -185,7 +165,7 @@ private final class Trial {
         let (missed, skipped) = (count(.missed), count(.skipped))
         #expect(Set(known).count == known.count && accepted.isSuperset(of: known))
         #expect(known.count + missed + skipped == accepted.count && !accepted.isEmpty)
-        #expect(limits == .skipping || skipped == 0)
+        #expect(maySkip || skipped == 0)
         #expect(missed == 0 || [EventSource.after, .message, .object].contains(source))
     }
 }

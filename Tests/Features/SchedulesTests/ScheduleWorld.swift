@@ -124,8 +124,6 @@ final class ScheduleWorld {
     private var counter: Int64 = 0
     /// A change takes effect with the next leader.
     var level: FeatureLevel
-    /// Checking reads all rows, which takes too long after each of many thousand events.
-    var checksEachStep = true
     private lazy var machine = newMachine()
 
     /// It begins on a Monday at noon.
@@ -238,7 +236,7 @@ final class ScheduleWorld {
     private func settle() throws {
         for _ in 0..<5_000 {
             guard let command = try machine.due(state, now: now, limit: 1, endsLeases: true).first else {
-                return checksEachStep ? try check() : ()
+                return try check()
             }
             do {
                 _ = try process(.scheduled(command))
