@@ -38,7 +38,7 @@ package struct ListedRunner: Sendable {
         }
     }
 
-    /// The name ends up in a command that an administrator is told to run.
+    /// The name is printed in a command for an administrator to run.
     private static func isUnitName(_ name: String) -> Bool {
         name.first?.isLetter == true
             && name.allSatisfy { $0.isASCII && ($0.isLetter || $0.isNumber || "@:._-".contains($0)) }
