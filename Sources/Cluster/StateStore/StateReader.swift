@@ -40,7 +40,7 @@ final class StateReader: @unchecked Sendable {
     private var open: [Source: OpenSource] = [:]
     /// Partitions with packed rows.
     private var packed: Set<GroupTime> = []
-    private let packs = PackCache()
+    let packs = PackCache()
     private var uses: UInt64 = 0
     /// The index that the live state must reach to have caught up with the history; nil once it has.
     var requiredStateIndex: Int64? = .max
@@ -56,10 +56,15 @@ final class StateReader: @unchecked Sendable {
         try self.live.addPackTables(of: live.schema)
     }
 
-    /// Closes partitions that are no longer part of the history.
+    /// Closes partitions that are no longer part of the history, and frees their cached packs.
     func releaseDroppedPartitions() {
         guard let history else { return }
         self.open = self.open.filter { history.contains(start: $0.key.partition) }
+        let oldest = history.partitions.first?.start ?? .max
+        for partition in self.packed where partition < oldest {
+            self.packed.remove(partition)
+            self.packs.forget(partition)
+        }
     }
 
     /// Closes all partitions; a query opens those that it needs.

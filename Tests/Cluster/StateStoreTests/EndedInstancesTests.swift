@@ -2,14 +2,16 @@ import Identifiers
 import ProcessEngine
 import Records
 import SQLite
-import StateStore
 import TestCatalogue
 import Testing
+
+@testable import StateStore
 
 /// A state with a history, and an instance that has ended since the last save.
 private struct Fixture {
     let folder: String
     let state: SQLiteState
+    let history: HistoryFolder
     let archiver: HistoryArchiver
     let pool: ReaderPool
 
@@ -17,7 +19,7 @@ private struct Fixture {
         self.folder = folder
         state = try SQLiteState(folder: folder)
         let live = try #require(state.file)
-        let history = try HistoryFolder(path: "\(folder)/history", group: 1)
+        history = try HistoryFolder(path: "\(folder)/history", group: 1)
         archiver = try HistoryArchiver(live: live, folder: history, retention: .seconds(80), packedFrom: packedFrom)
         pool = ReaderPool(live: live, history: history)
         guard try state.rows(DefinitionRecord.self).get(Sample.key(1)) == nil else { return }
@@ -76,6 +78,32 @@ private struct Fixture {
             #expect(try SQLiteState.recomputeDigest(state.openReader()) == digest)
             #expect(try fixture.saved("process_instance") == 0 && fixture.saved("timer") == 0)
             #expect(try fixture.shown() == [2, 2, 2, 2])
+        }
+    }
+
+    @Test func `a reader frees the packs of a partition that is dropped, and keeps the others`() throws {
+        try withFolder { folder in
+            let fixture = try Fixture(folder)
+            let reader = try StateReader(live: try #require(fixture.state.file), history: fixture.history)
+            var cached: [Int] = []
+            for (counter, now) in [(100, 0), (200, 50_000)] as [(Int64, GroupTime)] {
+                try fixture.run(counter)
+                let ended = try #require(try fixture.state.takeEnded(limit: 9, at: 3))
+                _ = try fixture.state.forgetEnded(try fixture.archiver.add([ended], now: now))
+                let row = try reader.query(until: .now + .seconds(600), QueryEffort()) {
+                    try reader.row(.processInstance, Sample.key(counter))
+                }
+                #expect(row != nil)
+                cached.append(reader.packs.byteCount)
+            }
+
+            // when
+            let dropped = try fixture.archiver.dropExpired(now: 100_000, readers: nil)
+            reader.releaseDroppedPartitions()
+
+            // then
+            #expect(dropped.count == 1 && 0 < cached[0] && cached[0] < cached[1])
+            #expect(reader.packs.byteCount == cached[1] - cached[0])
         }
     }
 

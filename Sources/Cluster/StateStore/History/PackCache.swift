@@ -10,7 +10,7 @@ final class PackCache {
 
     private let byteLimit: Int
     private var kept: [ID: (rows: PackedRows, lastUse: UInt64)] = [:]
-    private var byteCount = 0
+    private(set) var byteCount = 0
     private var uses: UInt64 = 0
 
     init(byteLimit: Int = 4 << 20) { self.byteLimit = byteLimit }
@@ -31,5 +31,10 @@ final class PackCache {
             byteCount -= oldest.value.rows.byteCount
             kept[oldest.key] = nil
         }
+    }
+
+    func forget(_ partition: GroupTime) {
+        kept = kept.filter { $0.key.partition != partition }
+        byteCount = kept.values.reduce(0) { $0 + $1.rows.byteCount }
     }
 }
