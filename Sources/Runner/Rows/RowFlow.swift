@@ -50,6 +50,7 @@ package final class RowFlow {
     /// The row that was read last, as it was read.
     package let input = Row()
     private let rules: RowRules
+    private let lookups: [Lookup]
     private let attempt: Attempt
     private var (written, skipped, warnings) = (0, 0, 0)
     private var unmatched = 0
@@ -70,10 +71,11 @@ package final class RowFlow {
     ) {
         (self.source, self.rules, self.rejects) = (source, rules, rejects)
         (self.errorLimit, self.attempt) = (errorLimit, attempt)
+        lookups = rules.lookups
         rules.warn(in: attempt)
         seed.add(version ?? 0)
         // Nor does it mix those of two states of a lookup.
-        for lookup in rules.lookups { seed.add(lookup.checksum) }
+        for lookup in lookups { seed.add(lookup.checksum) }
     }
 
     package var position: Position {
@@ -84,7 +86,7 @@ package final class RowFlow {
         return position
     }
 
-    package var readsXML: Bool { source.isXML || rules.lookups.contains(where: \.readsXML) }
+    package var readsXML: Bool { source.isXML || lookups.contains(where: \.readsXML) }
 
     /// The names that written rows would have had, for a result without any. Call it after the last row.
     ///
@@ -100,7 +102,7 @@ package final class RowFlow {
     package func next(_ take: (Row) throws -> Void) throws -> Bool {
         guard try read() else {
             source.giveClosingWarnings(attempt)
-            for note in rules.lookups.compactMap(\.closingNote) { attempt.note(note) }
+            for note in lookups.compactMap(\.closingNote) { attempt.note(note) }
             try attempt.checkWarnings()
             return false
         }
@@ -110,8 +112,8 @@ package final class RowFlow {
                 warnings += 1
                 if warnings <= Self.notedLimit { attempt.note("row \(number): \(warning)") }
             }
-            if rules.lookups.contains(where: { $0.isMissing }) { unmatched += 1 }
-            for lookup in rules.lookups { try lookup.checkSpelling(row: number, attempt) }
+            if lookups.contains(where: { $0.isMissing }) { unmatched += 1 }
+            for lookup in lookups { try lookup.checkSpelling(row: number, attempt) }
             guard let row else { return true }
             try take(row)
             written += 1

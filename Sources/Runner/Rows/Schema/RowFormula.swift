@@ -16,13 +16,13 @@ final class RowFormula {
     }
 
     /// Null counts as false.
-    func holds(in scope: RowScope, _ warn: (String) -> Void) throws(RowFault) -> Bool {
-        let value = try value(in: scope, warn)
+    func holds(in scope: RowScope) throws(RowFault) -> Bool {
+        let value = try value(in: scope)
         if case .boolean(let truth) = value { return truth }
         return try expression.holds(value)
     }
 
-    func value(in scope: RowScope, _ warn: (String) -> Void) throws(RowFault) -> FEELValue {
+    func value(in scope: RowScope) throws(RowFault) -> FEELValue {
         let series = series(for: scope)
         let value = try next(series)
         if series.isClean, series.foundMembers & ~foundMembers == 0, hasRightType(value) { return value }
@@ -34,7 +34,7 @@ final class RowFormula {
             let second = series.result(with: try next(series))
             if mistakes(in: second) < mistakes(in: result) { result = second }
         }
-        let checked = try result.rowValue(warn)
+        let checked = try result.rowValue { scope.warnings.append($0) }
         scope.doubts?.add(result, newMembers: result.foundMembers & ~foundMembers, of: expression, row: scope.index)
         foundMembers |= result.foundMembers
         return checked

@@ -115,48 +115,55 @@ package final class RowRules {
         for index in matches.indices { lookups[index].reset() }
         if isFlat { furtherRows = [] }
         doubts?.beginRow()
-        guard let row = try shape(input, index: index, warn) else { return nil }
+        // Passing `warn` down instead would retain what it captures in each call.
+        defer { if !scope.warnings.isEmpty { exchange(&scope.warnings, with: []).forEach(warn) } }
+        guard let row = try shape(input, index: index) else { return nil }
         guard let type, !isFlat else { return row }
         return try type.check(row)
     }
 
-    private func shape(_ input: Row, index: Int, _ warn: (String) -> Void) throws(RowFault) -> Row? {
+    private func shape(_ input: Row, index: Int) throws(RowFault) -> Row? {
         if let damage = input.damage { throw RowFault(damage, code: "BAD_CONTENT") }
         let row = schema.fields.isEmpty ? input : try convert(input)
         scope.show(row, original: input.layout, index: index)
-        scope.decided = nil
-        if !checks.isEmpty { try check(row, warn) }
-        if looksUpFirst, try !lookUp(row, warn) { return nil }
-        if let decision, decidesFirst { scope.decided = try decision.evaluate(scope, scope.environment, warn) }
-        if let condition, try !condition.holds(in: scope, warn) { return nil }
-        if !looksUpFirst, try !lookUp(row, warn) { return nil }
-        if let decision, !decidesFirst { scope.decided = try decision.evaluate(scope, scope.environment, warn) }
+        if decision != nil { scope.decided = nil }
+        if !checks.isEmpty { try check(row) }
+        if looksUpFirst, try !lookUp(row) { return nil }
+        if decidesFirst { try decide() }
+        if let condition, try !condition.holds(in: scope) { return nil }
+        if !looksUpFirst, !matches.isEmpty, try !lookUp(row) { return nil }
+        if !decidesFirst { try decide() }
         guard let mapping else {
             let row = lookups.reduce(row) { $1.join(to: $0) }
             guard let decision, let result = scope.decided else { return row }
             decision.join(row, result, into: mapped)
             return mapped
         }
-        if isFlat { return try flatten(mapping.value(in: scope, warn)) }
+        if isFlat { return try flatten(mapping.value(in: scope)) }
         if let projection, projection.fits(scope) {
-            return projection.map(row, computed: try projection.rest.value(in: scope, warn))
+            return projection.map(row, computed: try projection.rest.value(in: scope))
         }
-        mapped.set(feel: try mapping.value(in: scope, warn))
+        mapped.set(feel: try mapping.value(in: scope))
         return mapped
     }
 
-    private func check(_ row: Row, _ warn: (String) -> Void) throws(RowFault) {
+    private func decide() throws(RowFault) {
+        guard let decision else { return }
+        scope.decided = try decision.evaluate(scope, scope.environment) { scope.warnings.append($0) }
+    }
+
+    private func check(_ row: Row) throws(RowFault) {
         for (check, cell) in zip(checks, checkedCells) where row.cells[cell].kind != .null {
-            guard case .boolean(true) = try check.formula.value(in: scope, warn) else {
+            guard case .boolean(true) = try check.formula.value(in: scope) else {
                 throw RowFault("\(quoted(check.field.name)) does not pass \(quoted(check.formula.expression.source))")
             }
         }
     }
 
     /// - Returns: false if the row is left out.
-    private func lookUp(_ row: Row, _ warn: (String) -> Void) throws(RowFault) -> Bool {
+    private func lookUp(_ row: Row) throws(RowFault) -> Bool {
         for index in matches.indices {
-            let key = try matches[index]?.value(in: scope, warn)
+            let key = try matches[index]?.value(in: scope)
             guard try lookups[index].find(row, seenAs: view, computed: key) else { return false }
         }
         return true

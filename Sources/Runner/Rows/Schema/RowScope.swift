@@ -14,6 +14,8 @@ final class RowScope: FEELScope {
     var index = 0
     /// The result of `decide`, once the row has one.
     var decided: FEELValue?
+    /// Those of the row's expressions and decision.
+    var warnings: [String] = []
     var variables: FEELContext
     var view: (any ColumnView)?
     var isSecondReading = false
