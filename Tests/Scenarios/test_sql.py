@@ -5,9 +5,10 @@ import json
 import os
 import random
 import signal
+import sqlite3
 import subprocess
 import time
-from contextlib import suppress
+from contextlib import closing, suppress
 from decimal import Decimal
 from pathlib import Path
 from textwrap import dedent
@@ -458,6 +459,22 @@ class SQLTests(DatabaseCase):
         self.backend("changing")
         self.thalweg.api.call("DELETE", path)
         self.assertRegex(self.sql("changing", query="select 1").failure(), "^CONNECTION")
+
+    def test_reading_a_connection_needs_no_save(self):
+        """Each job reads its connection, and a save for each would slow down everything in the group."""
+        api = self.thalweg.api
+        self.postgres.register(self.thalweg, "steady")
+        (state,) = self.thalweg.root.glob("node1/state/1/**/state.db")
+
+        def leaves_unsaved():
+            message = {"name": "unsaved", "correlationKey": "1", "timeToLive": 60_000}
+            key = api.call("POST", "/v2/messages/publication", message)["messageKey"]
+            self.assertEqual(len(api.search("/thalweg/v1/connections", name="steady")), 1)
+            with closing(sqlite3.connect(f"file:{state}?mode=ro", 60, uri=True)) as saved:
+                return not saved.execute("select 1 from message where messageKey = ?", [int(key)]).fetchall()
+
+        # The first search saves the new connection, and a periodic save may come in between.
+        wait_for("a search without a save", lambda: all(leaves_unsaved() for _ in range(5)))
 
     def test_a_crashing_driver_harms_no_node(self):
         marker, real = self.folder / "crash", next(iter(Path("/usr/lib").glob("*/odbc/libmaodbc.so")))

@@ -1,4 +1,5 @@
 import Identifiers
+import Records
 import StateMachine
 import StateStore
 import Synchronization
@@ -10,10 +11,22 @@ final class UnsavedRowsQueue: Sendable {
         case page(UnsavedSelection)
     }
 
+    private enum Question {
+        case rows(Wanted, @Sendable (UnsavedRows?) -> Void)
+        case isSaved(Table, @Sendable (Bool) -> Void)
+    }
+
     private struct RowsRequest {
-        let wanted: Wanted
+        let question: Question
         let deadline: WallTime
-        let answer: @Sendable (UnsavedRows?) -> Void
+
+        /// Makes the search wait for a save.
+        func refuse() {
+            switch question {
+            case .rows(_, let answer): answer(nil)
+            case .isSaved(_, let answer): answer(false)
+            }
+        }
     }
 
     private let requests = Mutex<(open: [RowsRequest], isClosed: Bool)>(([], false))
@@ -39,13 +52,20 @@ final class UnsavedRowsQueue: Sendable {
     }
 
     /// - Parameter answer: called once, on any thread.
-    func ask(_ wanted: Wanted, answer: @escaping @Sendable (UnsavedRows?) -> Void) {
-        let request = RowsRequest(wanted: wanted, deadline: clock.now + Self.patience, answer: answer)
+    func ask(_ wanted: Wanted, answer: @escaping @Sendable (UnsavedRows?) -> Void) { add(.rows(wanted, answer)) }
+
+    /// Whether the table is known to have no unsaved change.
+    func isSaved(_ table: Table) async -> Bool {
+        await withCheckedContinuation { waiter in add(.isSaved(table) { waiter.resume(returning: $0) }) }
+    }
+
+    private func add(_ question: Question) {
+        let request = RowsRequest(question: question, deadline: clock.now + Self.patience)
         let isClosed = requests.withLock { requests in
             if !requests.isClosed { requests.open.append(request) }
             return requests.isClosed
         }
-        if isClosed { answer(nil) } else { mailbox.wake() }
+        if isClosed { request.refuse() } else { mailbox.wake() }
     }
 
     /// Called by the group's thread after each step: under load a turn lasts until the next tick.
@@ -56,16 +76,17 @@ final class UnsavedRowsQueue: Sendable {
         var waiting: [RowsRequest] = []
         var shared: [View: UnsavedRows?] = [:]
         for request in open {
-            switch request.wanted {
-            case .row(let view, let key): request.answer(state?.unsavedRows(of: view, key: key))
-            case .page(let selection) where mayPick(selection, from: state):
+            switch request.question {
+            case .isSaved(let table, let answer): answer(state?.isSaved(table) ?? false)
+            case .rows(.row(let view, let key), let answer): answer(state?.unsavedRows(of: view, key: key))
+            case .rows(.page(let selection), let answer) where mayPick(selection, from: state):
                 picks.add(1, ordering: .relaxed)
-                request.answer(state?.unsavedRows(for: selection))
-            case .page(let selection) where endsTurn:
+                answer(state?.unsavedRows(for: selection))
+            case .rows(.page(let selection), let answer) where endsTurn:
                 let rows = shared[selection.view] ?? state?.unsavedRows(of: selection.view)
                 shared.updateValue(rows, forKey: selection.view)
-                request.answer(rows)
-            case .page: waiting.append(request)
+                answer(rows)
+            case .rows(.page, _): waiting.append(request)
             }
         }
         if endsTurn { picks.store(0, ordering: .relaxed) }
@@ -74,7 +95,7 @@ final class UnsavedRowsQueue: Sendable {
             if !requests.isClosed { requests.open.insert(contentsOf: waiting, at: 0) }
             return requests.isClosed
         }
-        if isClosed { for request in waiting { request.answer(nil) } }
+        if isClosed { for request in waiting { request.refuse() } }
     }
 
     private func mayPick(_ selection: UnsavedSelection, from state: SQLiteState?) -> Bool {
@@ -89,7 +110,7 @@ final class UnsavedRowsQueue: Sendable {
             defer { requests.open.removeAll { $0.deadline <= now } }
             return requests.open.filter { $0.deadline <= now }
         }
-        for request in late { request.answer(nil) }
+        for request in late { request.refuse() }
     }
 
     /// Fails all current and future requests.
@@ -98,6 +119,6 @@ final class UnsavedRowsQueue: Sendable {
             defer { requests = ([], true) }
             return requests.open
         }
-        for request in left { request.answer(nil) }
+        for request in left { request.refuse() }
     }
 }

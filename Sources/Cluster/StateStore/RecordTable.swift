@@ -33,6 +33,8 @@ protocol AnyRecordTable: AnyObject {
     func prepareOwners() throws
     /// Whether any rows are in memory.
     var hasRows: Bool { get }
+    /// Whether SQLite has every change, so that no save would alter the table.
+    var isSaved: Bool { get }
     /// The rows that ended instances have here; nil if there are none.
     func packedRows(ofInstances keys: [Key]) throws -> PackedRowsWriter?
     /// The instances with rows that could still be rolled back to a point.

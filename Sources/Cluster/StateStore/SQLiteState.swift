@@ -1,7 +1,7 @@
 import ClusterState
 package import Identifiers
 package import InstanceRecords
-import Records
+package import Records
 package import SQLite
 
 /// The state of one group: rows in memory over one SQLite database, `state.db` in the group's folder, with a
@@ -253,6 +253,9 @@ package final class SQLiteState: TransactionalState, ScheduleReader {
         }
         return unsafeDowncast(tables[place] as AnyObject, to: RecordTable<Element>.self)
     }
+
+    /// Whether the last save shows a table as it is now.
+    package func isSaved(_ table: Table) -> Bool { places[Int(table.number)].map { tables[$0].isSaved } ?? false }
 
     // MARK: Changes
 

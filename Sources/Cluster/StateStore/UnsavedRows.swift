@@ -237,6 +237,8 @@ extension RecordTable {
         return committed
     }
 
+    var isSaved: Bool { layer.slots.isEmpty && frozen == nil }
+
     /// How many rows may differ.
     var differingCount: Int { layer.places.count + (frozen?.places.count ?? 0) }
 }

@@ -102,7 +102,7 @@ struct ViewTable: Sendable {
 
 /// Computed fields of views, with hand-tuned SQL.
 extension ViewTable {
-    /// Rows of a table that no view shows are left out.
+    /// Rows of a table that no view shows are left out. A condition reads no other table (`onlyTable`).
     private static let conditions: [String: @Sendable (TableAliases) -> String] = [
         "processDefinition": { "+\($0.own).version >= 0" },
         "elementInstance": { "\($0.own).type <> 'process'" },

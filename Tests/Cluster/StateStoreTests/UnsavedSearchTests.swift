@@ -291,6 +291,46 @@ import Testing
         }
     }
 
+    @Test func `a table counts as saved only while SQLite has all of its changes`() throws {
+        try withFolder { folder in
+            let state = try World(folder, seed: 1).state
+            func saved() -> [Bool] { [DefinitionRecord.table, MessageRecord.table].map(state.isSaved) }
+            #expect(saved() == [true, true])
+
+            try state.begin()
+            try state.insert(Sample.message(2))
+            state.keep()
+            #expect(saved() == [true, false])
+
+            // The row is committed, but its removal is not.
+            try state.begin()
+            try state.removeMessage(Sample.key(2))
+            #expect(saved() == [true, false])
+            try state.rollback()
+
+            try state.beginSaving(Sample.position(2))
+            #expect(saved() == [true, false])
+            try state.endSaving()
+            #expect(saved() == [true, true])
+
+            try state.begin()
+            try state.removeMessage(Sample.key(2))
+            state.keep()
+            #expect(saved() == [true, false])
+        }
+    }
+
+    @Test func `a search has an only table unless it reads instances or further tables`() {
+        func table(_ view: View, _ filter: SearchFilter = .all([])) -> String? {
+            SearchRequest(view: view, filter: filter).onlyTable?.name
+        }
+        let own = SearchFilter.compare(field: 0, .equal, values: [.integer(1)])
+
+        #expect(table(.file, .all([own, .any([own])])) == View.file.table.name)
+        #expect(table(.file, .all([own, .any([.related(.job, own)])])) == nil)
+        for view in [View.variable, .job, .messageSubscription, .decisionDefinition] { #expect(table(view) == nil) }
+    }
+
     @Test func `a get shows a committed row without a save, and none of an open batch`() throws {
         try withFolder { folder in
             // given: a saved instance that has ended since, a new one, and one of an open batch

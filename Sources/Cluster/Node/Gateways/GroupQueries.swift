@@ -1,6 +1,7 @@
 import Gateway
 import Identifiers
 import RaftCore
+import Records
 import ReplicaCore
 import SQLite
 import StateMachine
@@ -24,7 +25,7 @@ struct GroupQueries: Sendable {
             }
             if let page { return page }
         }
-        return try await query(consistency) { try $0.search(request, effort: $1) }
+        return try await query(consistency, of: request.onlyTable) { try $0.search(request, effort: $1) }
     }
 
     func tally(_ request: TallyRequest, consistency: ReadConsistency) async throws -> SearchPage {
@@ -38,7 +39,8 @@ struct GroupQueries: Sendable {
             }
             if let row { return row }
         }
-        return try await query(consistency) { pool, _ in try pool.row(view, key: key) }
+        let table = SearchRequest(view: view).onlyTable
+        return try await query(consistency, of: table) { pool, _ in try pool.row(view, key: key) }
     }
 
     func definitionXML(_ key: Key, consistency: ReadConsistency) async throws -> [UInt8]? {
@@ -74,18 +76,28 @@ struct GroupQueries: Sendable {
         return nil
     }
 
+    /// - Parameter table: the only one that `body` reads, if that is known.
     private func query<Value: Sendable>(
         _ consistency: ReadConsistency,
+        of table: Table? = nil,
         _ body: @escaping @Sendable (ReaderPool, QueryEffort) throws -> Value
     ) async throws -> Value {
         try checkServes()
         // A single server waits too: its database shows acknowledged changes only after the next save.
         if consistency == .linearizable {
-            try await passReadBarrier(.saved)
+            if try await !isSaved(table) { try await passReadBarrier(.saved) }
         } else {
             runner.noteSavedRead()
         }
         return try await read(body)
+    }
+
+    /// Whether the database has all acknowledged changes of a table. Jobs read tables that rarely change, such as the
+    /// connections, and would otherwise force a save each.
+    private func isSaved(_ table: Table?) async throws -> Bool {
+        guard let table else { return false }
+        try await passReadBarrier(.current)
+        return await runner.unsavedRows.isSaved(table)
     }
 
     private func checkServes() throws {
