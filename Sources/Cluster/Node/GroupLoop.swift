@@ -180,7 +180,9 @@ final class GroupLoop: @unchecked Sendable {
 
     private func endStep() -> Progress {
         let continues = finishStep()
-        runner.unsavedRows.answer(from: replica.damage == nil ? files.state : nil, endsTurn: !continues)
+        // Until an installation is finished, readers still have the previous state.
+        let isReadable = replica.damage == nil && !files.isInstalling
+        runner.unsavedRows.answer(from: isReadable ? files.state : nil, endsTurn: !continues)
         guard !continues, isInTurn else { return .continues }
         isInTurn = false
         history.endTurn()

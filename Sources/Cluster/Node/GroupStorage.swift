@@ -114,6 +114,8 @@ final class GroupStorage {
         attach(state)
     }
 
+    var isInstalling: Bool { installed != nil }
+
     func finishInstalling() throws {
         guard let installed else { return }
         self.installed = nil
