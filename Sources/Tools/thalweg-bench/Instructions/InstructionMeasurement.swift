@@ -82,10 +82,10 @@ struct InstructionMeasurement {
     private func work(_ load: InstanceLoad, on cluster: ThalwegCluster, _ launcher: ServerLauncher) throws -> [Int64] {
         _ = try load.run()
         try pause(seconds: Self.historySeconds * launcher.slowdown)
-        // A search makes a node save its state.
+        // A search for variables makes a node save its state.
         for endpoint in cluster.endpoints {
             let client = try SequentialClient(endpoint)
-            _ = try client.json(client.requests.post("/v2/incidents/search", "{}"))
+            _ = try client.json(client.requests.post("/v2/variables/search", #"{"filter":{"variableKey":"1"}}"#))
         }
         return load.instanceKeys
     }
