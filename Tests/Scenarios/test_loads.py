@@ -226,6 +226,9 @@ class LoadTests(DatabaseCase):
             result = self.transform({"file": "mixed.csv"}, target, onError="skip", rejects="rejected.csv").result()
             self.assertEqual((result["written"], result["skipped"], database.count("checked")), (296, 4, 296))
             self.assertEqual(self.rejected_ids(), ["", "150", "20", "299"])
+            self.assertNotIn("warnings", result)
+            result = self.transform({"rows": [{"id": 1, "amount": -1}]}, target, onError="skip").result()
+            self.assertRegex(result["warnings"][0], "^Every row was bad")
 
     def rejected_ids(self):
         with (self.thalweg.files / "rejected.csv").open(encoding="utf-8-sig") as file:

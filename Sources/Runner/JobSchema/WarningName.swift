@@ -11,6 +11,7 @@ package enum WarningName: String, CaseIterable, Sendable {
     case missingField = "missing-field"
     case droppedAttributes = "dropped-attributes"
     case totalsRow = "totals-row"
+    case onlyBadRows = "only-bad-rows"
     case droppedSheets = "dropped-sheets"
     case textCell = "text-cell"
     case ignoredOffset = "ignored-offset"

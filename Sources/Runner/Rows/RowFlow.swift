@@ -1,6 +1,7 @@
 import Checksum
 package import JSON
 package import JobKit
+import JobSchema
 
 /// The rows of a source on their way through the rules. It counts them and deals with the bad ones.
 package final class RowFlow {
@@ -54,6 +55,7 @@ package final class RowFlow {
     private let attempt: Attempt
     private var (written, skipped, warnings) = (0, 0, 0)
     private var unmatched = 0
+    private var hasEnded = false
     /// Of all rows, and of those since `takeBatchChecksum`. Nil unless the flow can be resumed.
     private var checksums: (all: CRC32C, batch: CRC32C)?
     private var seed = CRC32C()
@@ -103,6 +105,8 @@ package final class RowFlow {
         guard try read() else {
             source.giveClosingWarnings(attempt)
             for note in lookups.compactMap(\.closingNote) { attempt.note(note) }
+            hasEnded = true
+            warnIfAllRowsAreBad()
             try attempt.checkWarnings()
             return false
         }
@@ -140,6 +144,16 @@ package final class RowFlow {
     package func refuse(_ row: Row?, reason: String) throws {
         written -= 1
         try skip(row, code: "BAD_ROW", reason: reason)
+        // The last batch is delivered after the source has ended.
+        guard hasEnded else { return }
+        warnIfAllRowsAreBad()
+        try attempt.checkWarnings()
+    }
+
+    /// The mistake is then more likely in the step than in the data, and an empty file would replace the target.
+    private func warnIfAllRowsAreBad() {
+        guard written == 0, skipped > 0, skipped >= source.position else { return }
+        attempt.warn("Every row was bad and was skipped. The job's log gives the reasons.", as: .onlyBadRows)
     }
 
     private func skip(_ row: Row?, code: String, reason: String) throws {

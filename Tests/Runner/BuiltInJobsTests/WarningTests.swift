@@ -81,6 +81,19 @@ import Testing
         }
     }
 
+    @Test func `skipped rows give a warning only if all rows are bad`() async throws {
+        let cases: [(rows: String, names: String)] = [
+            ("{'n':'a'},{'n':'b'}", "only-bad-rows"), ("{'n':'a'},{'n':2}", ""), ("{'n':'a'},{'n':0}", ""), ("", ""),
+        ]
+        try await Workbench.with { bench in
+            for (rows, expected) in cases {
+                let rules = "'schema':{'n':{'type':'integer'}},'where':'n > 1','onError':'skip'"
+                let found = Self.names(try await Self.warnings("{'from':{'rows':[\(rows)]},\(rules)}", on: bench))
+                #expect(found == expected, "\(rows)")
+            }
+        }
+    }
+
     @Test func `a strict job publishes no file unless it accepts the warning`() async throws {
         try await Workbench.with { bench in
             let with = #"{"from":{"rows":[{"a":{}}]},"map":"{zip: a.zip}","to":{"file":"out.csv"}}"#
