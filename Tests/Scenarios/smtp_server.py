@@ -29,8 +29,18 @@ class Handler:
     def __init__(self):
         self.session = next(session_numbers)
         self.is_spent = False
+        self.previous = ""
+
+    async def handle_NOOP(self, server, session, envelope, argument):
+        await self.stay_silent()
+        return "250 OK"
+
+    async def stay_silent(self):
+        if self.previous.startswith("falls-silent"):
+            await asyncio.Event().wait()
 
     async def handle_MAIL(self, server, session, envelope, address, options):
+        await self.stay_silent()
         if self.is_spent:
             return "421 4.7.0 Too many mails in one session"
         envelope.mail_from = address
@@ -38,6 +48,8 @@ class Handler:
 
     async def handle_RCPT(self, server, session, envelope, address, options):
         attempts[address] += 1
+        if self.previous.startswith("tires"):
+            return "421 4.7.0 Too many recipients in one session"
         if address.startswith("gone"):
             return "550 5.1.1 No such user"
         if address.startswith("greylisted") and attempts[address] == 1:
@@ -55,6 +67,7 @@ class Handler:
         facts |= {"login": session.auth_data, "isSecure": bool(server.transport.get_extra_info("ssl_object"))}
         with (folder / "mails.jsonl").open("a") as log:
             print(json.dumps(facts), file=log)
+        self.previous = first
         self.is_spent = first.startswith(("last", "rationed"))
         if first.startswith("unconfirmed") and attempts[first] == 1:
             server.transport.abort()

@@ -205,10 +205,11 @@ class Sending(SendingCase):
         self.assertEqual(recipients, [["patient@example.com", "greylisted@example.com"]])
 
     def test_a_session_that_the_server_has_ended_costs_no_attempt(self):
-        names = ["last", "hangs-up", "afterwards"]
-        steps = [{"mail": {"connection": "office", "to": f"{name}@example.com"}} for name in names]
+        names = ["last", "hangs-up", "tires", "falls-silent", "afterwards"]
+        # The timeout is below the minute that a new session's server gets for a response.
+        steps = [{"mail": {"connection": "office", "to": f"{name}@example.com"}, "timeout": "50s"} for name in names]
         self.thalweg.run_bundle(json.dumps({"name": "ended", "steps": steps}))
-        self.assertEqual(len({mail["session"] for name in names for mail in self.smtp.mails(name)}), 3)
+        self.assertEqual(len({mail["session"] for name in names for mail in self.smtp.mails(name)}), len(names))
 
     def test_logins_and_tls(self):
         for port, changes, expected in [

@@ -424,6 +424,20 @@ class SQLTests(DatabaseCase):
         # PostgreSQL waits five seconds for the idle session.
         self.sql(self.postgres, statement="drop database kept").result()
 
+    def test_a_seed_ends_with_its_job(self):
+        self.postgres.sql("create function sow() returns void language sql as 'select setseed(0.5)'")
+        drawn = []
+        for _ in range(2):
+            self.sql(self.postgres, statement="select sow()").result()
+            drawn += self.sql(self.postgres, query="select random() as number").result()["rows"]
+        self.assertNotEqual(*drawn)
+
+    def test_an_idle_session_fails_no_job_at_the_limit_of_logins(self):
+        self.postgres.sql(f"create role single login connection limit 1 password $${PASSWORD}$$")
+        for name, zone in [("east", "Asia/Tokyo"), ("west", "Europe/Lisbon")]:
+            self.postgres.register(self.thalweg, name, user="single", timeZone=zone)
+        self.assertNotEqual(self.backend("east"), self.backend("west"))
+
     def test_a_job_sees_the_defaults_that_the_job_before_has_set(self):
         database = self.postgres.server.database("defaults").register(self.thalweg)
         for subject, size in [("database defaults", "5MB"), (f"user {USER} in database defaults", "6MB")]:

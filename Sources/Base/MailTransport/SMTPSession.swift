@@ -34,7 +34,7 @@ package final class SMTPSession {
     private static let acceptSeconds = 600
 
     package let socket: MailSocket
-    /// Whether the server has agreed to begin the last mail. If not, another connection may safely be tried.
+    /// Whether the server has asked for the content of the last mail. If not, another connection may safely be tried.
     package private(set) var hasBegun = false
     package private(set) var isLoggedIn = false
     /// The keywords of the reply to EHLO, with their parameters.
@@ -111,6 +111,13 @@ package final class SMTPSession {
         isLoggedIn = true
     }
 
+    /// Whether the server still responds, as it does not once a firewall has forgotten the connection.
+    package func responds(withinSeconds seconds: Int) -> Bool {
+        let patience = exchange(&socket.patienceSeconds, with: seconds)
+        defer { socket.patienceSeconds = patience }
+        return (try? command("NOOP"))?.isPositive == true
+    }
+
     /// Says goodbye without waiting for the reply.
     package func quit() {
         (socket.check, socket.patienceSeconds) = ({}, 0)
@@ -132,7 +139,6 @@ package final class SMTPSession {
                 guard answer.isPositive else {
                     throw answer.failure("\(server) refused the sender \(mail.from.address)")
                 }
-                hasBegun = true
                 // Once some have the mail, a retry would send it to them again.
                 let rule = receipt.accepted.isEmpty ? deferral : .skipsRecipient
                 let accepted = try name(&waiting, deferral: rule, rejected: &receipt.rejected)
@@ -195,6 +201,7 @@ package final class SMTPSession {
     private func transmit(_ content: MailContent) throws -> String {
         var answer = try command("DATA")
         guard answer.code == 354 else { throw answer.failure("\(server) refused the mail") }
+        hasBegun = true
         try (content + MailContent(".\r\n")).write(socket.write)
         let patience = exchange(&socket.patienceSeconds, with: Self.acceptSeconds)
         defer { socket.patienceSeconds = patience }

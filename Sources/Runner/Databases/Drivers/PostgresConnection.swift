@@ -48,8 +48,26 @@ package enum PostgresConnection: ConnectionType, DatabaseType {
             "keepalives_idle": "30", "keepalives_interval": "10", "keepalives_count": "3",
             "tcp_user_timeout": "60000",
         ]
-        let link = try PostgresLink(parameters, context.attempt)
+        let link = try logIn(parameters, context.attempt)
         return try PostgresSession(link, isReused: false, options.zone, context.attempt, pool: pool)
+    }
+
+    /// At a server's limit of logins, waits until the idle sessions of all runners have closed.
+    private static func logIn(_ parameters: KeyValuePairs<String, String>, _ attempt: Attempt) throws -> PostgresLink {
+        let tooManyConnections = "53300"
+        let end = Attempt.now + (PostgresSession.idleSeconds + 2) * 1_000
+        var isNoted = false
+        while true {
+            let isLastTry = Attempt.now >= end
+            do {
+                return try PostgresLink(parameters, attempt)
+            } catch let error as DatabaseError where error.state == tooManyConnections && !isLastTry {
+                if !exchange(&isNoted, with: true) {
+                    attempt.note("The server allows no further login now. If it allows few, set keepOpen=false.")
+                }
+                try attempt.pause(for: .milliseconds(500))
+            }
+        }
     }
 }
 

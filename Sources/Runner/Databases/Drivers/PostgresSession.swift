@@ -62,12 +62,15 @@ final class PostgresSession: DatabaseSession {
     /// What these leave in a session survives DISCARD ALL. A custom setting, for one, is then empty and not null.
     /// The defaults of a role or a database are read only at the login.
     private static let lastingCommands = ["SET", "RESET", "LOAD", "DO", "ALTER ROLE", "ALTER DATABASE"]
-    private static let lastingFunctions = ["set_config", "setseed", "dblink_connect"]
-    /// DISCARD ALL need not restore a default role. The query has a row if the session ever had a temporary table,
-    /// after which it would refuse to set `temp_buffers`.
-    private static let reuseStatements = ["reset role", "select where pg_catalog.pg_my_temp_schema() <> 0"]
+    private static let lastingFunctions = ["set_config", "dblink_connect"]
+    /// DISCARD ALL need not restore a default role, and keeps the seed. The last query has a row if the session ever
+    /// had a temporary table, after which it would refuse to set `temp_buffers`.
+    private static var reuseStatements: [String] {
+        let seed = Double.random(in: -1...1)
+        return ["reset role", "select pg_catalog.setseed(\(seed))", "select where pg_catalog.pg_my_temp_schema() <> 0"]
+    }
     /// DROP DATABASE and CREATE DATABASE … TEMPLATE wait five seconds for other sessions to end.
-    private static let idleSeconds: Int64 = 3
+    static let idleSeconds: Int64 = 3
 
     let dialect = Dialect.postgres
     let zone: ConnectionZone

@@ -20,18 +20,19 @@ final class SMTPPool: JobResource, @unchecked Sendable {
         defer { freePlace(account.connection) }
         let pool = SessionPool(account.connection, context)
         func send(over session: SMTPSession) throws -> SMTPSession.Receipt {
-            session.socket.check = attempt.check
             let receipt = try session.send(mail, deferral: .failsMail)
             if let pool { pool.keep(session, idleSeconds: 20) } else { session.quit() }
             return receipt
         }
         if let kept = pool?.take(SMTPSession.self) {
+            kept.socket.check = attempt.check
             do {
-                return try send(over: kept)
+                let seconds = Int(SessionPool.patienceMilliseconds / 1_000)
+                if kept.responds(withinSeconds: seconds) { return try send(over: kept) }
             } catch is MailFailure where !kept.hasBegun {
                 // Servers end sessions that are idle or have carried many mails, and tokens expire.
-                kept.quit()
             }
+            kept.quit()
         }
         return try send(over: SMTPSession(account))
     }
