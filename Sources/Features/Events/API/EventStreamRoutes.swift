@@ -12,6 +12,7 @@ enum EventStreamRoutes {
     private static let typeLimit = 50
     private static let instanceLimit = 10_000
     private static let longestWait: Int64 = 60_000
+    private static let retryLimit = 16
 
     static let routes: [Route] = [
         Route(
@@ -43,23 +44,30 @@ enum EventStreamRoutes {
         let instances = try body.strings("processInstanceKeys", limit: instanceLimit).map { texts in
             Set(try texts.map { try Call.key($0, name: "processInstanceKeys") })
         }
-        do {
-            let start = try await cursor(after, reader)
-            guard wait > 0 else {
-                return response(try await reader.read(after: start, selection, limit: limit), of: instances)
-            }
-            let outcome = try await call.waiting { () async -> Result<EventBatch, any Error> in
-                do {
-                    return .success(
-                        try await reader.read(after: start, selection, limit: limit, wait: .milliseconds(wait))
-                    )
-                } catch {
-                    return .failure(error)
+        let beginsWithWhatIsKept = after == "earliest" || DateTime.milliseconds(after) != nil
+        var retries = beginsWithWhatIsKept ? retryLimit : 0
+        while true {
+            do {
+                let start = try await cursor(after, reader)
+                guard wait > 0 else {
+                    return response(try await reader.read(after: start, selection, limit: limit), of: instances)
                 }
+                let outcome = try await call.waiting { () async -> Result<EventBatch, any Error> in
+                    do {
+                        return .success(
+                            try await reader.read(after: start, selection, limit: limit, wait: .milliseconds(wait))
+                        )
+                    } catch {
+                        return .failure(error)
+                    }
+                }
+                return response(try outcome.get(), of: instances)
+            } catch EventStreamError.expired where retries > 0 {
+                // The oldest events were deleted between finding the start and reading from it.
+                retries -= 1
+            } catch let error as EventStreamError {
+                throw error.problem
             }
-            return response(try outcome.get(), of: instances)
-        } catch let error as EventStreamError {
-            throw error.problem
         }
     }
 

@@ -17,11 +17,7 @@ extension EventReader {
                 do {
                     next = try await read(group, after: cursor, limit: 1)
                 } catch EventStreamError.expired {
-                    let oldest = try await earliest()[group]
-                    guard oldest != cursor[group] else {
-                        throw EventStreamError.unavailable("the history is being trimmed")
-                    }
-                    cursor[group] = oldest
+                    cursor[group] = try await oldestPosition(of: group, insteadOf: cursor[group])
                 }
             }
             guard cursor[group] != start[group] else { continue }
@@ -38,5 +34,11 @@ extension EventReader {
             )
         }
         return (cursor, gaps)
+    }
+
+    func oldestPosition(of group: GroupID, insteadOf expired: EventPosition) async throws -> EventPosition {
+        let oldest = try await earliest()[group]
+        guard oldest != expired else { throw EventStreamError.unavailable("the history is being trimmed") }
+        return oldest
     }
 }
