@@ -253,7 +253,8 @@ def open_batch(site, caller):
         start(site, "old")
     body = {"processDefinitionId": "old", "rules": ["IF true THEN MIGRATE TO new"], "rate" if is_running else "canary": 1}
     key = caller.call("POST", f"{OWN}/migrations", body)["batchOperationKey"]
-    wait_for("the canary", lambda: is_running or site.admin.call("GET", f"{OWN}/migrations/{key}")["pausedBy"])
+    if not is_running:
+        wait_for("the canary", lambda: site.admin.call("GET", f"{OWN}/migrations/{key}")["pausedBy"] == "CANARY")
     return Sample([key], {})
 
 

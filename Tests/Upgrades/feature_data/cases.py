@@ -254,7 +254,7 @@ def begin_migration(api: Api) -> Json:
     rules = ['IF (guests > 100) THEN MIGRATE TO "bulk-checked"']
     request = {"processDefinitionId": "bulk", "rules": rules, "canary": 1, "reason": "regulation"}
     key = api.call("POST", f"{OWN}/migrations", request)["batchOperationKey"]
-    wait_for("the canary", lambda: api.call("GET", f"{OWN}/migrations/{key}")["pausedBy"])
+    wait_for("the canary", lambda: api.call("GET", f"{OWN}/migrations/{key}")["pausedBy"] == "CANARY")
     return {"key": key, "instances": keys}
 
 
