@@ -98,8 +98,14 @@ class Faults(unittest.TestCase):
         thalweg.restart_node(follower)
 
         api, reason = thalweg.apis[follower], f"Node {leading} leads the cluster but has no --lake"
-        wait_for("the reason", lambda: reason in api.send("GET", LAKE)[1].get("detail", ""))
-        wait_for("the alarm", lambda: has_alarm(api))
+
+        def while_it_leads(is_shown):
+            if leader() != leading:
+                thalweg.cli("cluster", "transfer-leader", "--to", leading, check=False)
+            return is_shown()
+
+        wait_for("the reason", lambda: while_it_leads(lambda: reason in api.send("GET", LAKE)[1].get("detail", "")))
+        wait_for("the alarm", lambda: while_it_leads(lambda: has_alarm(api)))
         self.assertNotIn("refused a request", thalweg.log(leading))
 
     def test_a_commit_that_reached_only_the_journal_is_finished(self):
