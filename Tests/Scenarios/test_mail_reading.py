@@ -117,7 +117,10 @@ class MailboxCase(unittest.TestCase):
         old = self.count(folder, "UIDVALIDITY")
         self.client.delete(folder)
         self.assertEqual(self.client.rename("New", folder)[0], "OK")
-        self.assertNotEqual(self.count(folder, "UIDVALIDITY"), old)
+        # Dovecot sometimes refuses STATUS for the new folder to the session that has replaced it.
+        self.client.shutdown()
+        self.client = self.dovecot.client(self.name)
+        self.assertNotIn(self.count(folder, "UIDVALIDITY"), (None, old))
 
     def schedule_text(self):
         return json.dumps(self.thalweg.api.call("GET", f"/thalweg/v1/schedules/{self.name}"))
