@@ -305,7 +305,7 @@ package final class Replica {
         // Let healthier members campaign first.
         guard damage == nil, !isHeldUpBySave else { return }
         let survivors = latestMembership.configuration.allVoters.filter { $0 != node }
-        leadership.scheduleCampaign(of: raft.id, among: survivors, random: random, now: time)
+        leadership.scheduleCampaign(of: raft, among: survivors, random: random, now: time)
     }
 
     /// A group that is added does this before its first command, so that it never works by the rules of an older level.

@@ -112,6 +112,35 @@ import Testing
         #expect(others[0].replica.isReady, "no time-out was needed, and the other did not stand by the old leader")
     }
 
+    @Test(arguments: [0, 1])
+    func `no survivor stands again while a slow vote is on its way`(turn: Int) throws {
+        let trio = try Trio()
+        let leader = try trio.elect(among: [1, 2, 3])
+        trio.isolated = [leader.id.rawValue]
+        let others = trio.members.filter { $0.id != leader.id }
+        let candidate = others[turn]
+        let voter = others[1 - turn]
+        for member in others {
+            member.replica.members.membership = Membership(configuration: member.replica.configuration)
+            try member.step([.peerDied(leader.id, random: 16)])
+        }
+        try candidate.pass(milliseconds: 45)
+        // The request for a pre-vote, its grant, and the request for the vote.
+        for (sender, receiver) in [(candidate, voter), (voter, candidate), (candidate, voter)] {
+            try receiver.step(sender.takeOutgoing().filter { $0.to == receiver.id }.map { .received($0) })
+        }
+        let vote = voter.takeOutgoing()
+
+        for member in others {
+            try member.pass(milliseconds: 300)
+            #expect(member.takeOutgoing().isEmpty)
+            #expect(member.replica.wakeTime != nil, "it tries again if the vote is lost")
+        }
+        try candidate.step(vote.map { .received($0) })
+        try trio.settle()
+        #expect(candidate.replica.isReady)
+    }
+
     @Test func `a read on a follower waits until it has what the leader had`() throws {
         let trio = try Trio()
         let leader = try trio.elect(among: [1, 2, 3])

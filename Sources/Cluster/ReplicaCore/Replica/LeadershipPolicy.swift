@@ -59,16 +59,16 @@ struct LeadershipPolicy {
 
     /// Schedules a campaign after the leader's process has exited. All survivors notice at the same moment, so they are
     /// staggered: the first has its votes before the second asks.
-    mutating func scheduleCampaign(of own: NodeID, among survivors: [NodeID], random: UInt64, now: WallTime) {
-        let turn = survivors.firstIndex(of: own) ?? survivors.count
-        campaign.schedule(after: Int64(10 + 30 * turn) + Int64(random % 11), now: now)
+    mutating func scheduleCampaign(of raft: RaftNode, among survivors: [NodeID], random: UInt64, now: WallTime) {
+        let turn = survivors.firstIndex(of: raft.id) ?? survivors.count
+        campaign.schedule(after: Int64(10 + 30 * turn) + Int64(random % 11), in: raft.term, now: now)
     }
 
     mutating func campaignIfDue(_ raft: inout RaftNode, now: WallTime) {
         guard campaign.time != nil else { return }
         if raft.leader != nil || raft.role == .leader {
             campaign.cancel()
-        } else if campaign.takeAttempt(now: now) {
+        } else if campaign.takeAttempt(in: raft.term, now: now) {
             raft.campaign()
         }
     }

@@ -3,22 +3,33 @@ import RaftCore
 
 /// A follower's attempts to be elected before the time-out, because the leader's process is gone.
 struct EarlyCampaign {
+    /// The time that an election gets to end: a vote is synced, which can take this long on a healthy machine.
+    private static let electionMilliseconds: Int64 = 300
+
     /// When the next attempt is due.
     private(set) var time: WallTime?
     private var delay: Int64 = 0
     private var attemptsLeft = 0
+    private var term = Term.zero
 
-    mutating func schedule(after delay: Int64, now: WallTime) {
+    mutating func schedule(after delay: Int64, in term: Term, now: WallTime) {
         (time, self.delay, attemptsLeft) = (now + delay, delay, 4)
+        self.term = term
     }
 
     mutating func cancel() { time = nil }
 
     /// - Returns: whether to campaign now.
-    mutating func takeAttempt(now: WallTime) -> Bool {
+    mutating func takeAttempt(in term: Term, now: WallTime) -> Bool {
+        if term != self.term {
+            // An election has begun. Another attempt would depose its winner, whose first entry then keeps this node
+            // from winning.
+            self.term = term
+            time = time.map { _ in now + Self.electionMilliseconds + delay }
+        }
         guard let due = time, now >= due else { return false }
         attemptsLeft -= 1
-        // After a split vote, retry long before the time-out. The nodes' delays differ, so it is not split again.
+        // The others may not have noticed yet, so retry long before the time-out. The nodes' delays keep them apart.
         time = attemptsLeft > 0 ? now + 4 * delay : nil
         return true
     }
