@@ -97,7 +97,8 @@ class FrozenNodeTests(unittest.TestCase):
         self.site.processes[1].send_signal(signal.SIGCONT)
         wait_for("the node", lambda: self.cli(1, "cluster", "status", "--strict").returncode == 0)
         self.assertEqual(len(self.cli(1, "instances", "--json").stdout.splitlines()), 1)
-        self.assertIn("survives the loss of any 1 node", self.cli(1, "cluster", "status").stdout)
+        # The node's verdict can change again while it catches up on the others' reports.
+        wait_for("the verdict", lambda: "survives the loss of any 1 node" in self.cli(1, "cluster", "status").stdout)
 
     def shipped(self, name, **places):
         text = (PROJECT / "cluster/proxy" / name).read_text().replace("flow.example.com", "localhost")
