@@ -18,15 +18,17 @@ import Tiers
     @discardableResult
     static func expectRuns(_ states: String, of name: String, _ user: Account) async throws -> [JSONValue] {
         var found: [JSONValue] = []
-        _ = try? await eventually("the runs") {
-            let filter = #"{"filter":{"scheduleName":"\#(name)"}}"#
-            found = try await user.call("POST", "\(root)/schedule-runs/search", filter).items
-            // Another group reports the instance of a run a moment after its start.
-            let isStarting = found.contains { $0.text("state") == "RUNNING" && $0["processInstanceKey"] == .null }
-            return !isStarting && found.map { $0.text("state") }.joined(separator: " ") == states ? true : nil
+        do {
+            return try await eventually("the runs \(states)") {
+                let filter = #"{"filter":{"scheduleName":"\#(name)"}}"#
+                found = try await user.call("POST", "\(root)/schedule-runs/search", filter).items
+                // Another group reports the instance of a run a moment after its start.
+                let isStarting = found.contains { $0.text("state") == "RUNNING" && $0["processInstanceKey"] == .null }
+                return !isStarting && found.map { $0.text("state") }.joined(separator: " ") == states ? found : nil
+            }
+        } catch {
+            throw Failure("\(error). Last seen: \(found.map { $0.text("state") })")
         }
-        try #require(found.map { $0.text("state") }.joined(separator: " ") == states)
-        return found
     }
 
     @Test func `the report of the docs runs, skips, misses, survives a crash and is back-filled`() async throws {
