@@ -68,7 +68,10 @@ package struct Heartbeat: Hashable, Sendable {
     /// For nodes below `FollowerReport.since`, which refuse a heartbeat with these reports.
     var withoutFollowers: Heartbeat {
         var heartbeat = self
-        for place in replicas.indices { heartbeat.replicas[place].followers = [] }
+        for place in replicas.indices {
+            heartbeat.replicas[place].followers = []
+            heartbeat.replicas[place].isChangingVoters = false
+        }
         return heartbeat
     }
 
@@ -102,7 +105,7 @@ extension Heartbeat: BinaryCodable {
             writer.write(replica.commands)
         }
         writer.write(list: findings)
-        guard replicas.contains(where: { !$0.followers.isEmpty }) else { return }
+        guard replicas.contains(where: { !$0.followers.isEmpty || $0.isChangingVoters }) else { return }
         for replica in replicas where replica.isLeader {
             writer.write(replica.isChangingVoters)
             writer.write(list: replica.followers)
