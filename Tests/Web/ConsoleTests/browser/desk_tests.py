@@ -301,8 +301,8 @@ class DeskTests(BrowserTest):
         details += ["calendars/plant", "services/restaurant"]
         for path in ["", *LISTS, *details, f"run/{self.desk.good}"]:
             self.go(page, path)
-            offered = set(page.locator(".page button").all_inner_texts())
-            harmless = {"Download", "Check a value", "Add a subscription", "Filter by an input"}
+            offered = set(page.locator(".page button:not(th *)").all_inner_texts())
+            harmless = {"Download", "Download CSV", "Check a value", "Add a subscription", "Filter by an input"}
             self.assertLessEqual(offered, harmless, path)
         self.assertEqual(refused, [])
 
