@@ -35,6 +35,8 @@ struct PeerProgress: Sendable {
     var isFlowPaused = false
     /// Whether a probe has carried the entries from `next` on. They may still be in flight.
     private(set) var hasProbed = false
+    /// Whether a probe without entries has been sent.
+    private var hasProbedEmpty = false
     var inflight: InflightWindow
     var isLearner: Bool
     /// The newest read this member has confirmed in this term.
@@ -64,6 +66,7 @@ struct PeerProgress: Sendable {
     private mutating func change(to state: ReplicationState) {
         self.isFlowPaused = false
         self.hasProbed = false
+        self.hasProbedEmpty = false
         self.pendingSnapshot = .zero
         self.state = state
         self.inflight.reset()
@@ -101,7 +104,7 @@ struct PeerProgress: Sendable {
             }
             self.isFlowPaused = self.inflight.isFull
         case .probe:
-            if count > 0 { self.hasProbed = true }
+            if count > 0 { self.hasProbed = true } else { self.hasProbedEmpty = true }
             if self.hasProbed { self.isFlowPaused = true }
         case .snapshot:
             preconditionFailure("Expected no append request while a snapshot is being sent")
@@ -122,6 +125,9 @@ struct PeerProgress: Sendable {
         self.isFlowPaused = false
         return true
     }
+
+    /// Whether an acknowledgement that is no news may be that of a probe.
+    func isEmptyProbe(at index: LogIndex) -> Bool { self.hasProbedEmpty && index == self.match }
 
     /// Handles a rejected append; false if the rejection is stale.
     mutating func stepBack(rejected: LogIndex, hint: LogIndex) -> Bool {

@@ -85,10 +85,9 @@ extension RaftNode {
             self.handleRejection(at: response.index, hint: hint, from: position)
             return
         }
-        let isProbing = self.tracker.peers[position].state == .probe
         let isNews = self.tracker.peers[position].acknowledge(response.index)
-        // An old acknowledgement still shows a probed follower to be reachable.
-        guard isNews || (isProbing && self.tracker.peers[position].match == response.index) else { return }
+        // If any repeated acknowledgement ended probing, each one between two late rejections would resend the window.
+        guard isNews || self.tracker.peers[position].isEmptyProbe(at: response.index) else { return }
         self.advanceState(of: position, acknowledged: response.index)
         let peer = self.tracker.peers[position].id
         if self.advanceCommit() {

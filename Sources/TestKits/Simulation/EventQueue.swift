@@ -12,6 +12,7 @@ package struct EventQueue<Event> {
     package init() {}
 
     package var isEmpty: Bool { self.heap.isEmpty }
+    var count: Int { self.heap.count }
 
     package mutating func plan(_ event: Event, at time: Int) {
         self.planned += 1

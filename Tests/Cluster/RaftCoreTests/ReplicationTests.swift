@@ -265,6 +265,33 @@ struct ReplicationTests {
     }
 
     @Test
+    func `late acknowledgements between late rejections do not resend the window each time`() throws {
+        var group = try TestGroup(3) { $0.maxMessageBytes = 1 }
+        group.elect(1)
+        let match = group[3].lastIndex
+        _ = try group[1].propose([[UInt8]](repeating: [1], count: 20))
+        var lost: [RaftMessage] = []
+        group.settle { message in
+            if message.to == NodeID(3) { lost.append(message) }
+            return message.to == NodeID(3)
+        }
+        var late = try #require(lost.first)
+        swap(&late.from, &late.to)
+        let hint = EntryID(term: group[1].term, index: match)
+        let responses = [AppendResponse(index: match + 5, rejectionHint: hint), AppendResponse(index: match)]
+        for _ in 0..<10 {
+            for response in responses {
+                late.body = .appendResponse(response)
+                group[1].step(late)
+            }
+        }
+        _ = group.handleReady(1)
+        #expect(group.mail.count == 1)
+        group.settle()
+        #expect(group.log(3) == group.log(1))
+    }
+
+    @Test
     func `messages keep to their size unless one entry is larger`() throws {
         var group = try TestGroup(3) { $0.maxMessageBytes = 100 }
         group.elect(1)

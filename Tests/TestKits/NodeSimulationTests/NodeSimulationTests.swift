@@ -126,7 +126,7 @@ import Tiers
 
     /// A change of these numbers means that a run takes another course: right after a change of what nodes do, and a
     /// fault if nothing was changed, or if debug and release differ.
-    @Test(arguments: [(3, 17_932_717_530_707_695_915), (14, 11_829_029_321_841_398_222)] as [(UInt64, UInt64)])
+    @Test(arguments: [(3, 17_932_717_530_707_695_915), (14, 2_942_933_040_251_011_615)] as [(UInt64, UInt64)])
     func `the same seed takes the same course in every process and build`(seed: UInt64, trace: UInt64) {
         let report = NodeScenario().run(seed: seed, options: ScenarioOptions())
 

@@ -15,6 +15,8 @@ extension RaftSimulation {
     mutating func send(_ message: RaftMessage) {
         self.report.messages += 1
         self.checker.sent(message)
+        // Such a world would hardly advance, and so never end.
+        if self.queue.count > 20_000, !self.hasViolation { self.checker.report("liveness: a storm of messages") }
         if self.chance(&self.random, self.options.lossChance) || self.isCut(message) {
             self.report.count(.loss)
             if case .snapshot = message.body { self.queue.plan(.snapshotLost(message), at: self.now + 1) }
