@@ -2,12 +2,14 @@
 
 import http.server
 import json
+import re
 import socket
 import socketserver
 import subprocess
 import threading
 import unittest
 import uuid
+from contextlib import suppress
 from http.client import HTTPConnection
 from urllib.parse import urlsplit
 
@@ -19,30 +21,37 @@ MODEL = model("delivered", "start work end").replace('type="work"', 'type="=kind
 
 
 class LosingLine(socketserver.ThreadingTCPServer):
-    """Leads to a server, and breaks the connection instead of delivering the first response that has a job."""
+    """Leads to a server, and breaks the connection instead of delivering the first response to each named request."""
 
     daemon_threads = True
 
-    def __init__(self, address):
+    def __init__(self, add_cleanup, address, *patterns):
         super().__init__(("127.0.0.1", 0), None)
-        self.address, self.has_lost = address, False
-        threading.Thread(target=self.serve_forever, daemon=True).start()
+        self.address, self.to_lose = address, set(patterns)
+        self.url = f"http://127.0.0.1:{self.server_address[1]}"
+        threading.Thread(target=self.serve_forever, args=[0.01], daemon=True).start()
+        add_cleanup(self.server_close)
+        add_cleanup(self.shutdown)
 
     def finish_request(self, client, _):
-        with socket.create_connection(self.address) as node:
-            threading.Thread(target=self.carry, args=(client, node), daemon=True).start()
-            self.carry(node, client)
+        is_losing = threading.Event()
 
-    def carry(self, source, target):
-        try:
-            while data := source.recv(65536):
-                if b'"jobKey"' in data and not self.has_lost:
-                    self.has_lost = True
-                    break
+        def passes_request(data):
+            for pattern in [pattern for pattern in self.to_lose.copy() if re.match(pattern.encode(), data)]:
+                self.to_lose.discard(pattern)
+                is_losing.set()
+            return True
+
+        with socket.create_connection(self.address) as node:
+            threading.Thread(target=self.carry, args=(client, node, passes_request), daemon=True).start()
+            self.carry(node, client, lambda _: not is_losing.is_set())
+
+    @staticmethod
+    def carry(source, target, passes):
+        with suppress(OSError):
+            while (data := source.recv(65536)) and passes(data):
                 target.sendall(data)
             target.shutdown(socket.SHUT_RDWR)
-        except OSError:
-            pass
 
 
 class Delivery:
@@ -177,14 +186,43 @@ class Delivery:
 
     def test_the_worker_gets_the_jobs_of_a_lost_response(self):
         self.start(4)
-        line = LosingLine(self.address)
-        self.addCleanup(line.server_close)
-        self.addCleanup(line.shutdown)
-        url = f"http://127.0.0.1:{line.server_address[1]}"
-        work = ["work", self.kind, "--exec", "true", "--timeout", "1h", "--once", "--url", url]
+        line = LosingLine(self.addCleanup, self.address, f"POST {PATH}")
+        work = ["work", self.kind, "--exec", "true", "--timeout", "1h", "--once", "--url", line.url]
         result = subprocess.run([self.thalweg.binary, *work], capture_output=True, text=True, timeout=120, check=True)
-        self.assertTrue(line.has_lost)
+        self.assertEqual(line.to_lose, set())
         self.assertIn("4 completed", result.stderr)
+
+
+class RequestsOfAJob(unittest.TestCase):
+    BUNDLE = """
+name: once
+steps:
+  - lock: {name: till}
+  - sql: {connection: books, statement: create table paid (amount integer), once: true}
+  - file: {action: write, path: "work://note.txt", content: paid}
+  - {id: note, file: {action: read, path: "work://note.txt"}}
+  - object: {action: put, collection: notes, name: note, text: =note.content, overwrite: false}
+  - {id: kept, object: {action: get, collection: notes, name: note}}
+outputs: {text: =kept.value, version: =kept.version}
+"""
+
+    def test_a_lost_response_does_not_use_up_the_only_attempt(self):
+        thalweg = start_thalweg(self.addCleanup, runner=False)
+        thalweg.set_connection("books", "sqlite", {"path": thalweg.files / "books.db"})
+        url = urlsplit(thalweg.api.url)
+        requests = [rf"POST \S+/jobs/\d+/{action} " for action in ("lock", "connection", "checkpoint", "placement")]
+        for path in (r"files/note.txt", "objects/notes/note"):
+            requests += [rf"PUT \S+/{path}\?", rf"GET \S+/{path}/metadata\?", rf"GET \S+/{path}\?"]
+        line = LosingLine(self.addCleanup, (url.hostname, url.port), *requests)
+        command = [thalweg.binary, "runner", "--url", line.url, "--allow-folder", thalweg.files]
+        runner = subprocess.Popen(command, env=thalweg.environment, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+        self.addCleanup(runner.wait)
+        self.addCleanup(runner.kill)
+
+        run = thalweg.run_bundle(self.BUNDLE)
+
+        self.assertEqual(run["outputs"], {"text": "paid", "version": 1})
+        self.assertEqual(line.to_lose, set())
 
 
 class FullGroup(http.server.BaseHTTPRequestHandler):

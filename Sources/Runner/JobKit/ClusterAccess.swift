@@ -45,7 +45,9 @@ package struct ClusterAccess: Sendable {
     package func checkpoint(saving value: JSONValue? = nil) async throws -> (value: JSONValue, jobName: String) {
         var body = JSONFields()
         body["checkpoint"] = value.map { .decoded($0.serialized()) }
-        let response = try await self.send(.holding(self.job, "checkpoint", body)).objectValue
+        let request = APIRequest.holding(self.job, "checkpoint", body)
+        // A lost request that arrives late would replace a newer checkpoint.
+        let response = try await self.send(request, isRepeatable: value == nil).objectValue
         let stored = response?["checkpoint"]?.stringValue.flatMap { try? JSONParser.parse(Array($0.utf8)) }
         return (stored ?? .null, "job/\(self.job.key)/\(response?["createdAt"]?.scalarText ?? "")")
     }
@@ -57,14 +59,23 @@ package struct ClusterAccess: Sendable {
         return try await self.send(request)
     }
 
-    /// - Parameter refusal: the error code for a request that the cluster rejects.
-    package func send(_ request: APIRequest, refusal: String = "REFUSED") async throws -> JSONValue {
-        try await self.asJob(refusal) { try await self.connection.send(request) }
+    /// - Parameters:
+    ///   - refusal: the error code for a request that the cluster rejects.
+    ///   - isRepeatable: whether it is sent again if its response is lost.
+    package func send(_ request: APIRequest, refusal: String = "REFUSED", isRepeatable: Bool = true) async throws
+        -> JSONValue
+    {
+        try await self.asJob(refusal) {
+            guard isRepeatable else { return try await self.connection.send(request) }
+            return try await self.attempt.repeating { try await self.connection.send(request) }
+        }
     }
 
     /// The body of a response that is not JSON.
     package func bytes(of request: APIRequest) async throws -> [UInt8] {
-        try await self.asJob("REFUSED") { try await self.connection.response(to: request).body }
+        try await self.asJob("REFUSED") {
+            try await self.attempt.repeating { try await self.connection.response(to: request).body }
+        }
     }
 
     private func asJob<Result>(_ refusal: String, _ send: () async throws -> Result) async throws -> Result {

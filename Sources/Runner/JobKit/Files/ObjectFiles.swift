@@ -61,16 +61,20 @@ package struct ObjectFiles: Sendable {
     }
 
     func download(_ version: Version) throws -> FileSource {
-        let (object, scratch) = (version.path, try ScratchFile())
+        let object = version.path
         let request = address(object).request(.get, query: ["version": object.version.map { "\($0)" }])
         let fields = [("if-match", "\"\(object.key ?? 0)\"")]
-        let done: Void? = try send(absentAt: 404, 412) {
+        let downloaded = try send(absentAt: 404, 412) {
+            let scratch = try ScratchFile()
             try await ObjectTransfer(access.connection).get(request, fields: fields) {
                 try scratch.file.write($0, path: scratch.folderPath)
             }
+            return scratch
         }
         // A retry may find a newer version.
-        guard done != nil else { throw JobFailure("CHANGED", "\(quoted(object.plain)) changed while it was read") }
+        guard let scratch = downloaded else {
+            throw JobFailure("CHANGED", "\(quoted(object.plain)) changed while it was read")
+        }
         lseek(scratch.file.number, 0, SEEK_SET)
         // An archive records this time, and must be the same in every attempt.
         let time = timespec(tv_sec: version.createdAt, tv_nsec: 0)
@@ -182,13 +186,14 @@ package struct ObjectFiles: Sendable {
         )
     }
 
+    /// - Parameter request: may run more than once.
     /// - Returns: nil if the cluster responds with one of the statuses.
     private func send<Value: Sendable>(
         absentAt statuses: Int...,
         request: @escaping @Sendable () async throws -> Value
     ) throws -> Value? {
         do {
-            return try attempt.wait(for: request)
+            return try attempt.wait { try await attempt.repeating(request) }
         } catch let failure as ClientFailure {
             guard statuses.contains(failure.status ?? 0) else { throw JobFailure(ofObjects: failure) }
             return nil

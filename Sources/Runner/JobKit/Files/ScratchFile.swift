@@ -2,7 +2,7 @@ import Glibc
 import ProcessKit
 
 /// A temporary file without a name, so that not even a crash leaves it behind.
-package struct ScratchFile {
+package struct ScratchFile: Sendable {
     package let file: Descriptor
     let folder: Descriptor
     package let folderPath: String

@@ -34,13 +34,14 @@ struct ObjectJob {
 
     func run() async throws -> JSONValue {
         do {
-            let result =
+            let result = try await self.cluster.attempt.repeating {
                 switch self.action {
                 case "put": try await self.put()
                 case "get": try await self.get()
                 case "query": try await self.query()
                 default: try await self.delete()
                 }
+            }
             guard result.serialized().count <= JobLimits.resultBytes else { throw Self.tooLarge }
             return result
         } catch let failure as ClientFailure {
