@@ -42,12 +42,26 @@ class Load:
             if status == 200:
                 self.runs[run] = started["processInstanceKey"]
 
+    def incidents(self):
+        return self.tenant.api.search("/v2/incidents", processDefinitionId="load", state="ACTIVE")
+
+    def retry_unanswered_steps(self):
+        """A runner of 0.4.0 fails a step if its node stops during a request, as docs/upgrade.md says."""
+        for incident in self.incidents():
+            if incident["errorMessage"].startswith("UNAVAILABLE"):
+                self.tenant.site.shell(1, f"thalweg resolve {incident['incidentKey']} --retries 1")
+
     def check(self, test):
         goal = len(self.runs) + 1
         wait_for("a last run", lambda: self.start(1) or len(self.runs) == goal)
         test.assertGreater(len(self.runs), 10)
         api = self.tenant.api
-        wait_for("the load", lambda: not api.search("/v2/process-instances", processDefinitionId="load", state="ACTIVE"))
+
+        def has_ended():
+            test.assertEqual(self.incidents(), [])
+            return not api.search("/v2/process-instances", processDefinitionId="load", state="ACTIVE")
+
+        wait_for("the load", has_ended)
         steps = self.tenant.erp.sql("select run, step from load_step")
         found = sorted((int(run), int(step)) for run, step in steps)
         test.assertEqual(found, [(run, step) for run in sorted(self.runs) for step in (1, 2)])

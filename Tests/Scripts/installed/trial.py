@@ -81,6 +81,7 @@ class Trial(unittest.TestCase):
         with Load(site.tenants[0]) as load:
             if site.is_earlier:
                 self.assertEqual(site.upgrade_by_hand(), [1, 2, 3])
+                load.retry_unanswered_steps()
             site.upgrade()
             self.assertEqual(site.api.as_user(site.token).has_newest_level(), not site.is_earlier)
             site.shell(1, "thalweg cluster upgrade --finish")
