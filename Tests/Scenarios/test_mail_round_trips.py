@@ -59,7 +59,8 @@ class Words:
 
     def files(self):
         sizes = self.chance.choices([0, 1, 57, 3_000], k=self.chance.randrange(4))
-        return [(self.line(9) + ".bin", self.chance.randbytes(size)) for size in sizes]
+        # Seven Thai words would exceed the limit of a name.
+        return [(self.line(6) + ".bin", self.chance.randbytes(size)) for size in sizes]
 
     def encoded(self, text, name):
         charset = Charset(self.codec)
