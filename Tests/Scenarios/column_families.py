@@ -302,6 +302,8 @@ class Times(Family):
         if isinstance(value, Decimal):
             minutes, seconds = divmod(abs(value), 60)
             value = f"{'-' * (value < 0)}{int(minutes) // 60:02}:{int(minutes) % 60:02}:{seconds:09.6f}"
+            # To SQLite, another spelling would be another key.
+            value = value.rstrip("0").rstrip(".")
         return super().literal(value, column)
 
     def parse(self, text):
