@@ -36,8 +36,15 @@ SLOW_SUITES = [
     "APIPropertyTests", "OfficialClientTests", "DiskFullTests",
 ]
 
-# How many seeds every run takes. GroupsScenarioTests runs the first seeds of "groups".
-SIMULATIONS = {"raft": 200, "key-value": 40, "node": 16, "node --groups 4 --added-groups 1": 2, "groups": 0}
+# How many seeds every run takes. Swift tests run the first seeds of "groups" and "links".
+SIMULATIONS = {
+    "raft": 200,
+    "links": 0,
+    "key-value": 40,
+    "node": 16,
+    "node --groups 4 --added-groups 1": 2,
+    "groups": 0,
+}
 
 # A drill belongs to the first part with a pattern for it.
 DRILL_PARTS = {

@@ -36,7 +36,8 @@ struct RaftSimulationTests {
     }
 
     @Test func `a connected quorum commits over thin links, and keeps its leader`() {
-        for seed in 1...20 as ClosedRange<UInt64> {
+        // The last seed sends the large entry twice.
+        for seed in Array(1...20) + [880_123] as [UInt64] {
             #expect(LinksScenario().run(seed: seed, options: ScenarioOptions()).violations == [], "seed \(seed)")
         }
     }

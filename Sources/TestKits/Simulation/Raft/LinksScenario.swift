@@ -48,7 +48,8 @@ extension RaftSimulation {
         // Each of these keeps a link busy for ten election timeouts.
         let bytes = 2_000 * links.bytesPerMillisecond
         self.commit(1, ofBytes: bytes, within: 3_000)
-        self.runEvents(until: self.now + 1_000) { _ in false }
+        // After a lost message the large entry is sent again, and the backlog must not be blamed for that copy.
+        self.runEvents(until: self.now + 3_000) { _ in false }
         self.links?.longestWait = 0
         self.commit(bytes / 500, ofBytes: 500, within: 5_000)
         if let wait = self.links?.longestWait, wait > 1_000 {
