@@ -36,8 +36,8 @@ struct RaftSimulationTests {
     }
 
     @Test func `a connected quorum commits over thin links, and keeps its leader`() {
-        // The last seed sends the large entry twice.
-        for seed in Array(1...20) + [880_123] as [UInt64] {
+        // In the last two, the large entry is sent twice, and the leader that cannot replicate is elected again.
+        for seed in Array(1...20) + [880_123, 113_932_653] as [UInt64] {
             #expect(LinksScenario().run(seed: seed, options: ScenarioOptions()).violations == [], "seed \(seed)")
         }
     }

@@ -85,11 +85,14 @@ extension RaftSimulation {
         guard let leader = self.leader?.id else { return }
         self.links?.largestPacket[leader] = 400
         guard let last = self.propose(1, ofBytes: 500) else { return }
-        self.expectProgress(within: 5 * ThinLinks.idleTime) { $0.checker.highestCommit > last }
+        // After a split vote the same node may win again, because its log is the longest. That takes two idle times.
+        let elections = self.checker.elections
+        self.expectProgress(within: 5 * ThinLinks.idleTime) { $0.checker.elections > elections }
+        self.expectProgress(within: 10 * ThinLinks.idleTime) { $0.checker.highestCommit > last }
     }
 
     private mutating func expectProgress(within time: Int, _ isReached: (Self) -> Bool) {
         guard !self.runEvents(until: self.now + time, isReached), !self.hasViolation, !isReached(self) else { return }
-        self.checker.report("liveness: a connected quorum has not committed within \(time) ms")
+        self.checker.report("liveness: a connected quorum has made no progress within \(time) ms")
     }
 }
