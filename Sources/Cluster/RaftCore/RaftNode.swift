@@ -313,9 +313,10 @@ package struct RaftNode {
             if self.configuration.checkQuorum || self.configuration.preVote {
                 self.sendAfterPersist(.appendResponse(AppendResponse(index: .zero)), to: message.from)
             }
-        case .voteRequest(let request) where request.phase == .preVote:
-            // A pre-candidate of an older term, for example one that ran without pre-votes before, could wait for ever.
-            let refusal = VoteResponse(phase: .preVote, isGranted: false, lastEntry: request.lastEntry)
+        case .voteRequest(let request) where request.phase == .preVote || !self.configuration.preVote:
+            // A pre-candidate of an older term could wait for ever. So could a candidate without pre-votes, while a
+            // removed member raises the others' terms as fast as it raises its own.
+            let refusal = VoteResponse(phase: request.phase, isGranted: false, lastEntry: request.lastEntry)
             self.sendAfterPersist(.voteResponse(refusal), to: message.from)
         default:
             break

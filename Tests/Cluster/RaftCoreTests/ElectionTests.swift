@@ -178,6 +178,15 @@ struct ElectionTests {
     }
 
     @Test
+    func `without pre-votes a candidate of an old term is told the new one`() throws {
+        var node = try makeNode(term: 7) { $0.preVote = false }
+        #expect(node.step(.between(2, 1, term: 3, self.vote(9, 9, .vote))) == .ignored(.staleTerm))
+        let messages = node.takeMessages()
+        #expect(self.isGranted(messages) == false)
+        #expect(messages.last?.term == Term(7))
+    }
+
+    @Test
     func `grants of an earlier pre-vote or for another log are not counted`() throws {
         var node = try makeNode(logTerms: [1], term: 1)
         node.campaign()

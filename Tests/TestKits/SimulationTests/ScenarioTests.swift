@@ -141,7 +141,7 @@ struct Golden: Sendable, CustomTestStringConvertible {
         Golden(scenario: "key-value", seed: 2, trace: "a4ddba8711d833a5"),
         Golden(scenario: "key-value", seed: 3, trace: "d5e69373ee3a6fe9"),
         Golden(scenario: "raft", seed: 1, trace: "d0fad1ef4734a415"),
-        Golden(scenario: "raft", seed: 2, trace: "f601494626adc68a"),
+        Golden(scenario: "raft", seed: 2, trace: "4f7e52d2d2eee72e"),
         Golden(scenario: "raft", seed: 3, trace: "22a7c68484787c57"),
     ]
 }
