@@ -105,21 +105,26 @@ import Testing
         #expect(try groups.rows(MessageDeliveryRecord.self).isEmpty)
     }
 
+    private func deployReceive(in groups: MovingGroups, edit: (String) -> String) throws {
+        let model = try EngineHarness.resource("receive")
+        let text = edit(String(decoding: model.content, as: UTF8.self))
+        let resource = DeploymentResource(name: model.name, content: Array(text.utf8))
+        try groups.cluster.send(.deploy(resources: [resource], tenantID: defaultTenantID), to: 0)
+        try groups.cluster.settle()
+    }
+
     /// An instance in group 1 that waits again after each message.
     private func looping(stepsPerCommand: Int = 500) throws -> (groups: MovingGroups, instance: Key) {
         var limits = EngineLimits()
         limits.stepsPerCommand = stepsPerCommand
         let groups = try MovingGroups(models: "service-task", limits: limits)
-        let model = try EngineHarness.resource("receive")
-        let text = String(decoding: model.content, as: UTF8.self)
-            .replacing("<bpmn:endEvent id=\"end\"/>", with: "<bpmn:task id=\"again\"/>")
-            .replacing(
-                "targetRef=\"end\"/>",
-                with: "targetRef=\"again\"/><bpmn:sequenceFlow id=\"back\" sourceRef=\"again\" targetRef=\"wait\"/>"
-            )
-        let resource = DeploymentResource(name: model.name, content: Array(text.utf8))
-        try groups.cluster.send(.deploy(resources: [resource], tenantID: defaultTenantID), to: 0)
-        try groups.cluster.settle()
+        try deployReceive(in: groups) { text in
+            text.replacing("<bpmn:endEvent id=\"end\"/>", with: "<bpmn:task id=\"again\"/>")
+                .replacing(
+                    "targetRef=\"end\"/>",
+                    with: "targetRef=\"again\"/><bpmn:sequenceFlow id=\"back\" sourceRef=\"again\" targetRef=\"wait\"/>"
+                )
+        }
         let instance = try groups.wait(for: "c", in: 1)
         try groups.cluster.continueSteps(in: 1)
         try groups.cluster.settle()
@@ -225,6 +230,42 @@ import Testing
 
         #expect(try taken(by: waiting, in: groups) == 0)
         #expect(try left(in: groups) == [1])
+    }
+
+    @Test(arguments: [(home: 3, target: 1), (home: 1, target: 3)])
+    func `a slot that moves during a resumption leaves its message to the oldest subscription`(home: Int, target: Int)
+        throws
+    {
+        let groups = try MovingGroups(models: "service-task")
+        for (number, group) in groups.cluster.groups.enumerated() {
+            try groups.cluster.run(.scheduled(try #require(group.machine.raise(to: 4))), in: number)
+        }
+        let second = """
+            <bpmn:receiveTask id="second" messageRef="m"/>\
+            <bpmn:sequenceFlow id="fork" sourceRef="start" targetRef="second"/></bpmn:process>
+            """
+        try deployReceive(in: groups) { $0.replacing("</bpmn:process>", with: second) }
+        _ = try groups.cluster.create("receive", in: home, [("key", "\"c\"")])
+        try groups.cluster.settle()
+        let waiting = try #require(try groups.rows(ProcessInstanceRecord.self).first).key
+        let subscriptions = try groups.rows(SubscriptionRecord.self).map(\.key).sorted()
+        try groups.cluster.send(.suspendInstance(waiting), to: home)
+        let message = Command.PublishMessage(name: "go", correlationKey: "c", timeToLiveMilliseconds: 60_000)
+        try groups.cluster.send(.publishMessage(message), to: 2)
+        try groups.cluster.settle()
+
+        // Only the first lookup reaches the slot before it moves.
+        try groups.cluster.send(.resumeInstance(waiting), to: home)
+        let first = try #require(groups.cluster.underWay.first)
+        groups.cluster.underWay = [first]
+        try groups.cluster.deliver(except: GroupID(UInt32(home)))
+        try groups.beginMove(of: "c", to: target)
+        try groups.cluster.deliver(except: GroupID(UInt32(home)))
+        try #require(try groups.owner("c") == target)
+        try groups.cluster.settle()
+
+        #expect(try groups.rows(SubscriptionRecord.self).map(\.key) == [subscriptions[1]])
+        #expect(try groups.rows(MessageLookupRecord.self).isEmpty)
     }
 
     @Test(arguments: [false, true])

@@ -102,16 +102,31 @@ struct MessageLookups: EnginePart, EmitsEvents, QueuesSteps, UsesTransaction, Us
     /// - Returns: false if there is none with this key.
     @discardableResult
     func askAgain(_ key: Key, mayAct: Bool = true) throws -> Bool {
-        guard var lookup = try state.rows(MessageLookupRecord.self).get(key) else { return false }
+        guard let lookup = try state.rows(MessageLookupRecord.self).get(key) else { return false }
         guard lookup.state == .open else { return true }
+        let owner = try slots.elsewhere(lookup.slot)?.group ?? group
+        if lookup.purpose == .resumption, mayAct {
+            // A move gives messages new keys, so the former group's answers cannot be ordered with the owner's.
+            for earlier in try state.lookups(ofTree: lookup.rootInstanceKey, .arrived, limit: .max)
+            where earlier.group != owner && earlier.slot == lookup.slot {
+                try reopen(earlier, at: owner, mayAct: true)
+            }
+        }
+        try reopen(lookup, at: owner, mayAct: mayAct)
+        return true
+    }
+
+    private func reopen(_ lookup: MessageLookupRecord, at owner: GroupID, mayAct: Bool) throws {
+        var lookup = lookup
         // A migration may have changed it.
         let subscription = try state.subscription(lookup.subscriptionKey)
         lookup.processID = subscription?.processID ?? lookup.processID
-        lookup.group = try slots.elsewhere(lookup.slot)?.group ?? group
+        lookup.group = owner
+        lookup.state = .open
+        lookup.oldestMessageKey = nil
         try emit(MessageLookupChanged(lookup))
         messageWaits.noteLookups(ofTree: lookup.rootInstanceKey)
         try send(lookup, for: subscription, mayAct: mayAct)
-        return true
     }
 
     /// A subscription has ended, so its tree no longer waits for its lookup.
