@@ -22,6 +22,10 @@ import Tiers
         #expect(report.commands.ok > 0)
     }
 
+    @Test func `a server is replaced when a flipped bit leaves its state behind its compacted log`() {
+        #expect(KeyValueScenario().run(seed: 162_942_752, options: ScenarioOptions()).violations == [])
+    }
+
     /// Digests of runs, the same in debug and release, in every process and on every machine. A change of the core or
     /// of the simulation changes them; they are then taken anew from `scripts/simulate --traces`.
     @Test(arguments: Golden.all)

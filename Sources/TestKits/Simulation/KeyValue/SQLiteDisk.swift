@@ -263,6 +263,10 @@ final class SQLiteDisk: DiskBackend {
             self.base = try StateDatabase.current(on: self.disk, upTo: self.status.snapshot.index)
             let store = try StateDatabase(disk: self.disk, base: self.base, settling: self.settling)
             try store.load()
+            // SQLite takes a damaged write-ahead file for a torn one, and returns an older state.
+            guard store.state.index >= self.status.snapshot.index else {
+                throw ServerDiskFailure.damaged("The state is older than the log's first entry")
+            }
             self.store = store
             // Opening has made everything that it found durable.
             self.durableApplied = store.state.index
