@@ -1269,7 +1269,8 @@ let targets: [Target] = [
         "Whole/EndToEndTests",
         uses: [
             "BackupCore", "Drills", "FeatureKit", "HTTPAPI", "HTTPMessages", "Identifiers", "InstalledFeatures", "JSON",
-            "Node", "ProcessKit", "Randomness", "SQLite", "StateMachine", "StateStore", "thalweg", "Tiers",
+            "Node", "ProcessKit", "RaftCore", "RaftLog", "Randomness", "SQLite", "StateMachine", "StateStore",
+            "thalweg", "Tiers",
         ],
         exclude: ["Models", "Python", "Scripts"]
     ),

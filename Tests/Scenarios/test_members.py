@@ -139,7 +139,10 @@ class MemberTests(unittest.TestCase):
         for node in trio.nodes:
             self.assertEqual(business_ids(trio.apis[node]), {"acknowledged"})
         wait_for("node 1 to lead", lambda: trio.cli("cluster", "transfer-leader", "--to", 1, check=False).returncode == 0)
-        trio.create(3, "also acknowledged")
+        # Raft cannot see a fork where both histories have the same term, so this one outlasts the other's early terms.
+        acknowledged = [f"also acknowledged {number}" for number in range(20)]
+        for name in acknowledged:
+            trio.create(3, name)
         business_ids(trio.apis[3])
 
         trio.halt(3)
@@ -170,4 +173,4 @@ class MemberTests(unittest.TestCase):
         trio.halt(2, 3)
         trio.run(*recovery)
         trio.serve(4)
-        self.assertEqual(business_ids(trio.apis[4]), {"acknowledged", "also acknowledged"})
+        self.assertEqual(business_ids(trio.apis[4]), {"acknowledged", *acknowledged})

@@ -24,6 +24,13 @@ package struct EntryReplay {
         try batch(in: entry)?.visitEvents(by: catalogue, body)
     }
 
+    /// The chain of checksums after an entry; nil if the entry does not continue `previous`.
+    package func chain(after entry: LogEntry, isVoid: Bool, from previous: UInt32) throws -> UInt32? {
+        if isVoid { return (try? batch(in: entry))?.header.chain ?? previous }
+        guard let content = try batch(in: entry) else { return previous }
+        return content.header.chain == content.chain(after: previous) ? content.header.chain : nil
+    }
+
     /// Applies the entry that follows `position`, and advances that. Changes of members are skipped.
     package func apply(
         _ entry: LogEntry,

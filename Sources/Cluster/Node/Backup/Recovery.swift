@@ -121,6 +121,8 @@ package struct Recovery: Sendable {
             report.set("survivors", Self.rows(groups, best: best))
             report.set("lostNodes", .array(members.filter { !nodes.contains($0) }.map { .whole($0.rawValue) }))
             report.set("brokenTransfers", .whole(restored.gaps.reduce(0) { $0 + $1.sequences.count }))
+            let forked = restored.groups.filter { $0.foreignIndex != nil }
+            report.set("forkedGroups", .array(forked.map { .whole($0.group.rawValue) }))
             try confirm(JSONValue.object(report).serialized())
             if let node = access.nodes.first(where: { !nodes.contains($0) }) {
                 throw NodeFailure("Node \(node) has just come back. Run this again")

@@ -80,7 +80,9 @@ struct ReplicaAccess: Sendable {
         guard let runner = base.groups[group], runner.isHosted else { throw NodeFailure("it does not host the group") }
         let isConfirmed = request.confirms ? try await catchUp(runner) : false
         let view = runner.view.withLock { $0 }
-        guard view.damage == nil, view.block == nil, !view.isSplit else { throw NodeFailure("its state is in doubt") }
+        // After a fork, the blocking entry may be from the other side. A recovery ends before such an entry.
+        let isBlocked = view.block != nil && base.link?.conflict.oldCopy == nil
+        guard view.damage == nil, !isBlocked, !view.isSplit else { throw NodeFailure("its state is in doubt") }
         let members = view.membership.configuration
         guard members.allMembers.contains(base.node) else { throw NodeFailure("it has not received the group") }
         let isCaughtUp = request.after >= view.appliedIndex

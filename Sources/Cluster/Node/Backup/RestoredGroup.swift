@@ -29,6 +29,9 @@ final class RestoredGroup {
     let isAdded: Bool
     /// Nothing expires here. The retention only makes new partitions as long as the old ones.
     let retention: Duration
+    /// The first entry of another history, if `followChain` has met one.
+    private(set) var foreignIndex: LogIndex?
+    private lazy var chain = position.chain
     private let archiver: HistoryArchiver?
     private let replay: EntryReplay
     private let coordinator: any GroupCoordinator
@@ -137,6 +140,17 @@ final class RestoredGroup {
         try target.finish()
     }
 
+    /// Checks that the next entry continues this state's history. After a fork, a follower may have taken entries from
+    /// the other side, because Raft cannot tell two histories apart where they have the same term.
+    func followChain(to entry: LogEntry) throws {
+        guard entry.index > position.appliedIndex, foreignIndex == nil else { return }
+        if let next = try replay.chain(after: entry, isVoid: voided.contains(entry.index), from: chain) {
+            chain = next
+        } else {
+            foreignIndex = entry.index
+        }
+    }
+
     // MARK: Transfers between groups
 
     /// Records the state's transfer sequence numbers in the cut.
@@ -146,7 +160,7 @@ final class RestoredGroup {
 
     /// Records an entry's transfers in the cut.
     func noteTransfers(of entry: LogEntry, in cut: inout ConsistentCut) throws {
-        guard entry.index > position.appliedIndex, !voided.contains(entry.index) else { return }
+        guard entry.index > position.appliedIndex, !voided.contains(entry.index), foreignIndex == nil else { return }
         try replay.visitEvents(of: entry) { coordinator.noteTransfer($0, of: group, at: entry.index, in: &cut) }
     }
 

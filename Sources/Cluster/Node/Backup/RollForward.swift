@@ -17,7 +17,8 @@ struct RollForward {
         case restore
         /// Verifies the rows against the digest again.
         case verify
-        /// Like `verify`, for a temporary copy of the survivors of a lost majority. It is moved, and may have gaps.
+        /// Like `verify`, for a temporary copy of the survivors of a lost majority. It is moved, and may have gaps, or
+        /// entries of another history.
         case salvage
     }
 
@@ -62,11 +63,18 @@ struct RollForward {
             progress("copying and checking group \(snapshot.group), \(snapshot.totalBytes >> 20) MiB")
             groups.append(try RestoredGroup(snapshot, from: backup.files, for: purpose, into: data, with: installation))
         }
-        let bounds = try survey(until: until, data: data)
+        var bounds = try survey(until: until, data: data)
         var cut = ConsistentCut()
         for group in groups { try group.noteLinks(in: &cut) }
         try visitLog("finding a consistent cut") { group, run in
-            for entry in run.entries { try group.noteTransfers(of: entry, in: &cut) }
+            for entry in run.entries {
+                if purpose == .salvage { try group.followChain(to: entry) }
+                try group.noteTransfers(of: entry, in: &cut)
+            }
+        }
+        for group in groups {
+            guard let foreign = group.foreignIndex else { continue }
+            bounds[group.group] = try Self.bounds(of: group, endingAt: foreign.previous)
         }
         let (ends, gaps) = cut.latest(within: bounds)
         try visitLog("replaying") { try $0.apply($1, through: ends[$0.group] ?? .zero) }
@@ -144,15 +152,17 @@ struct RollForward {
         }
         time = min(time, limit)
         var bounds: [GroupID: ClosedRange<LogIndex>] = [:]
-        for (group, end) in zip(groups, ends) {
-            guard group.earliestEnd <= end else {
-                throw NodeFailure(
-                    "The log of group \(group.group) ends at \(end), but entry \(group.earliestEnd) is needed"
-                )
-            }
-            bounds[group.group] = group.earliestEnd...end
-        }
+        for (group, end) in zip(groups, ends) { bounds[group.group] = try Self.bounds(of: group, endingAt: end) }
         return bounds
+    }
+
+    private static func bounds(of group: RestoredGroup, endingAt end: LogIndex) throws -> ClosedRange<LogIndex> {
+        guard group.earliestEnd <= end else {
+            throw NodeFailure(
+                "The log of group \(group.group) ends at \(end), but entry \(group.earliestEnd) is needed"
+            )
+        }
+        return group.earliestEnd...end
     }
 
     private func visitLog(_ purpose: String, _ body: (RestoredGroup, LogRun) throws -> Void) throws {

@@ -105,7 +105,7 @@ final class RecoveryOutput: Sendable {
     func confirmTakeover(_ plan: [UInt8], of id: String, answer: String?) throws {
         try show(plan) { plan in
             [Self.silence(plan), "Each group would continue after this entry:", ""] + groupLines(plan, isTakeover: true)
-                + Self.transferLines(plan) + [""]
+                + Self.lossLines(plan) + [""]
         }
         let question = "Whatever the standby site has not received will be lost. To take over, type \(id): "
         guard answer ?? (isJSON ? nil : Console.answer(to: question)) == id else {
@@ -125,7 +125,7 @@ final class RecoveryOutput: Sendable {
             return head + groupLines(report, isTakeover: true) + [
                 "", "Whatever the old main site acknowledged after these entries is lost. Its nodes keep",
                 "it in the subfolder \(report.text("keptIn")) when they rejoin; see 'thalweg log show'.",
-            ] + Self.transferLines(report) + [
+            ] + Self.lossLines(report) + [
                 "", "No response from nodes \(nodes("lostNodes")). If they still run, keep clients away from them.",
                 "Nodes \(nodes("voters")) vote once they have the data; follow that with 'thalweg cluster plan'.",
             ]
@@ -139,9 +139,12 @@ final class RecoveryOutput: Sendable {
         return "This node last heard from the main site \(seconds) seconds ago."
     }
 
-    private static func transferLines(_ report: JSONValue) -> [String] {
-        guard let broken = report["brokenTransfers"].int64Value, broken > 0 else { return [] }
-        return [
+    private static func lossLines(_ report: JSONValue) -> [String] {
+        let forks = (report["forkedGroups"].arrayValue ?? []).compactMap(\.integerValue).map {
+            "The log of group \($0) goes on with entries of another history, which are left out."
+        }
+        guard let broken = report["brokenTransfers"].int64Value, broken > 0 else { return forks }
+        return forks + [
             "Messages, subscriptions or signals that only one of two groups has recorded: \(broken).",
             "The instances involved may miss a message or get it twice.",
         ]
@@ -163,7 +166,7 @@ final class RecoveryOutput: Sendable {
             "Whatever was acknowledged after these entries will be lost. If those nodes are",
             "only partitioned, two clusters will do the same work: shut them down.",
         ]
-        return lines + Self.transferLines(plan) + [""]
+        return lines + Self.lossLines(plan) + [""]
     }
 
     private func groupLines(_ report: JSONValue, isTakeover: Bool = false) -> [String] {
