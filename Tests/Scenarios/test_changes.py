@@ -211,6 +211,14 @@ class Refusals(ChangeTest):
         instance.complete("b", again=False)
         self.assertEqual(instance.finish(), ["late", "c"])
 
+    def test_a_finished_loop_does_not_hide_a_step_that_never_ran(self):
+        loop = ['<exclusiveGateway id="more" default="more-c"/>', flow("more", "xor", "false")]
+        choice = ['<exclusiveGateway id="choice" default="choice-a"/>', flow("choice", "bypassed", "false")]
+        old = self.model("start choice a xor1 xor b more c end, bypassed xor1", *loop, *choice)
+        instance = self.start(old, "a", "b")
+        new = self.model("start a bypassed xor b more c end", *loop)
+        self.assertEqual(instance.refusal(model=new), ["ORDER(bypassed)"])
+
     def test_an_open_region_stays_whole(self):
         """A7d, A10.8, E74."""
 

@@ -26,14 +26,18 @@ struct Trace {
 
     private func isDone(_ element: Int) -> Bool { progress[element] != nil && everCompleted.contains(element) }
 
+    /// The elements whose flows enter this one, except from the end of a loop: that ran after it, not before.
+    private func predecessors(of index: Int) -> [Int] {
+        model.elements[index].incoming.filter { !graph.backFlows.contains($0) }.map { model.flows[$0].source }
+    }
+
     /// Whether completed elements lead to this one, through nothing but gateways.
     func explains(_ index: Int) -> Bool {
         var routes: [Int] = [index]
         var known: Set<Int> = [index]
         var next = 0
         while next < routes.count {
-            for flow in model.elements[routes[next]].incoming {
-                let source = model.flows[flow].source
+            for source in predecessors(of: routes[next]) {
                 if !isDone(source), model.elements[source].onlyRoutes, known.insert(source).inserted {
                     routes.append(source)
                 }
@@ -44,10 +48,9 @@ struct Trace {
         while true {
             let count = reached.count
             for route in routes.reversed() where !reached.contains(route) {
-                let element = model.elements[route]
-                let arrivals = element.incoming.map { model.flows[$0].source }
-                    .count { isDone($0) || reached.contains($0) }
-                let needed = element.kind == .parallelGateway ? element.incoming.count : min(1, element.incoming.count)
+                let sources = predecessors(of: route)
+                let arrivals = sources.count { isDone($0) || reached.contains($0) }
+                let needed = model.elements[route].kind == .parallelGateway ? sources.count : min(1, sources.count)
                 if arrivals >= needed { reached.insert(route) }
             }
             if reached.contains(index) || reached.count == count { return reached.contains(index) }
@@ -59,8 +62,7 @@ struct Trace {
         var (found, known, next) = ([index], Set([index]), 0)
         while next < found.count {
             if next == 0 || progress[found[next]] == nil {
-                for flow in model.elements[found[next]].incoming {
-                    let source = model.flows[flow].source
+                for source in predecessors(of: found[next]) {
                     if !isDone(source), known.insert(source).inserted { found.append(source) }
                 }
             }
