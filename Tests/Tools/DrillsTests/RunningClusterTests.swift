@@ -1,4 +1,5 @@
 import JSON
+import ProcessKit
 import Testing
 
 @testable import Drills
@@ -9,6 +10,16 @@ import Testing
     {
         let parts = try [status, node, alarm].map { try JSONParser.parse(Array($0.utf8)) }
         return Fitness.problems(statuses: [parts[0]], nodes: [parts[1]], alarms: [parts[2]], placement: .null)
+    }
+
+    @Test(arguments: [([409, 200], 600.0, 200), ([504], 600, 504), ([409, 409], 0, 409)])
+    func `a fault is requested again only after a refusal`(statuses: [Int], seconds: Double, last: Int) {
+        var remaining = statuses
+
+        let reply = Rehearsal.repeatingRefusals(seconds: seconds) { HTTPReply(status: remaining.removeFirst()) }
+
+        #expect(reply.status == last)
+        #expect(remaining.isEmpty)
     }
 
     @Test func `a held, lagging or absent node makes a cluster unfit`() throws {

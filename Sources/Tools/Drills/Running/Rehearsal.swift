@@ -52,7 +52,7 @@ final class Rehearsal: Sendable {
 
     var hasEnded: Bool { self.isOver.value }
 
-    /// Has a node inject a fault. It is not repeated, because the node might do it twice.
+    /// Has a node inject a fault.
     func inject(_ fault: String, seconds: Double = 1, at node: Int) throws -> JSONValue {
         let member = self.cluster.members[node]
         let body = JSONValue(members: [
@@ -60,9 +60,21 @@ final class Rehearsal: Sendable {
             "seconds": .int(Int64(min(max(seconds.rounded(.up), 1), 300))),
         ])
         let request = HTTPRequest.post("\(Self.path)/\(self.key ?? "")/faults", body)
-        let reply = try HTTPConnection.send(request, to: member.address, timeoutSeconds: 60)
+        let reply = try Self.repeatingRefusals(seconds: 5) {
+            try HTTPConnection.send(request, to: member.address, timeoutSeconds: 60)
+        }
         guard reply.isSuccess else { throw DrillFailure("Node \(member.id) refuses the fault: \(reply.problem)") }
         return reply.json
+    }
+
+    /// A node refuses a fault until it has itself heard from one that has just returned. No other failure is repeated,
+    /// because the node might inject the fault twice.
+    static func repeatingRefusals(seconds: Double, _ send: () throws -> HTTPReply) rethrows -> HTTPReply {
+        let decided = try waitFor(seconds: seconds, every: 0.25) { () -> HTTPReply? in
+            let reply = try send()
+            return reply.status == 409 ? nil : reply
+        }
+        return try decided ?? send()
     }
 
     /// Deletes what earlier drills of this cluster have left, because they died or had `--keep`.
