@@ -208,9 +208,15 @@ class IncrementTests(unittest.TestCase):
         site.serve("--test-clock")
         for instance in site.add(4, size=200_000, objects=[5 * MIB]):
             site.api.call("POST", f"/v2/process-instances/{instance}/cancellation", {})
+
+        def partitions():
+            return len(list(site.root.glob("node1/history/1/*/*.db")))
+
+        # The first partition takes the date at which it is written.
+        wait_for("the first partition", partitions)
         site.api.call("PUT", "/v2/clock", {"timestamp": int(time.time() + 2 * 86_400) * 1000})
         site.add()
-        wait_for("a closed partition", lambda: len(list(site.root.glob("node1/history/1/*/*.db"))) > 1)
+        wait_for("a closed partition", lambda: partitions() > 1)
         site.back_up()
         size = used_bytes(site.root / "backups")
 
