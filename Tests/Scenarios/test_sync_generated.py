@@ -160,6 +160,11 @@ class Scenario:
     def target_can_hold(self, table, number, row):
         """Tries to write a source row with plain SQL, and rolls back."""
         target = self.sides[TARGET]
+        if target.kind == LITE:
+            # SQLite compares times as text, so it would take another row's key again in a second spelling.
+            others = [other for n, other in table.read(target, TARGET) if n != number]
+            if any(table.holds(other, row, table.key) for other in others):
+                return False
         literals = [
             "null" if row[name] is None else pair[TARGET].family.literal(row[name], pair[TARGET])
             for name, pair in table.columns.items()
