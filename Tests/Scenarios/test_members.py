@@ -86,6 +86,22 @@ class MemberTests(unittest.TestCase):
         trio.serve(3)
         trio.cli("cluster", "can-stop", "2", "--wait", "1m")
 
+    def test_a_follower_lists_a_change_of_members_that_it_has_confirmed(self):
+        trio = Trio(self.addCleanup)
+        trio.serve(1, 2, 3)
+        trio.api.deploy(MODEL)
+        trio.cli("cluster", "transfer-leader", "--to", "1")
+        follower, members = trio.apis[2], "/thalweg/v1/cluster/members"
+
+        def listed():
+            return [member["nodeId"] for member in follower.call("GET", members)["items"]]
+
+        for node in range(4, 9):
+            change(follower.send, "POST", members, {"nodeId": node, "address": f"127.0.0.1:{free_port()}"})
+            self.assertEqual(listed(), [1, 2, 3, node])
+            change(follower.send, "DELETE", f"{members}/{node}")
+            self.assertEqual(listed(), [1, 2, 3])
+
     def test_one_member_moves_then_all_do_and_a_removed_one_says_so(self):
         trio = Trio(self.addCleanup)
         trio.serve(1, 2, 3)

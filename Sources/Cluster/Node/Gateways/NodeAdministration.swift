@@ -108,15 +108,34 @@ package struct NodeAdministration: ClusterAdministration {
                 return .tooEarly(reason: reason)
             }
         }
-        guard isPlaced else { return await ask(groups.all, .changeMembers(memberChange), timeout: timeout) }
-        // The other groups follow by the placement table.
-        let outcome = await ask([groups.cluster], .changeMembers(memberChange), timeout: timeout)
-        guard outcome == .done, case .promote(let node) = memberChange,
-            groups.placement.table?.standby.contains(node) == true
+        // With a placement table, the other groups follow it.
+        let runners = isPlaced ? [groups.cluster] : groups.all
+        let outcome = await ask(runners, .changeMembers(memberChange), timeout: timeout)
+        guard outcome == .done else { return outcome }
+        await waitToSee(change, in: runners)
+        guard isPlaced, case .promote(let node) = memberChange, groups.placement.table?.standby.contains(node) == true
         else { return outcome }
         return await edit(until: .now + timeout) { survey throws(PlacementRefusal) in
             try survey.setStandby(node, isOn: false)
             return true
+        }
+    }
+
+    /// A leader confirms a change before its followers learn of it, and the next request to this node should see it.
+    private func waitToSee(_ change: ClusterChange, in runners: [GroupRunner]) async {
+        // A node may never learn of its own removal.
+        if case .remove(let removed) = change, NodeID(removed) == node { return }
+        func isSeen(in runner: GroupRunner) -> Bool {
+            let members = runner.view.withLock { $0.membership.configuration }
+            return switch change {
+            case .addLearner(let node, _): members.allMembers.contains(NodeID(node))
+            case .promote(let node): members.voters.contains(NodeID(node))
+            case .remove(let node): !members.allMembers.contains(NodeID(node))
+            }
+        }
+        let deadline = ContinuousClock.now + .seconds(2)
+        while !runners.allSatisfy(isSeen), ContinuousClock.now < deadline, !Task.isCancelled {
+            try? await Task.sleep(for: Self.pause)
         }
     }
 
