@@ -17,7 +17,8 @@ from syncs import Sync, writes
 
 # Nine seeds in a row cover all pairs of databases.
 SEEDS = [int(seed) for seed in os.environ.get("THALWEG_SYNC_SEEDS", "").split(",") if seed]
-SEEDS = SEEDS or range(3 * SEED - 3, 3 * SEED + (177 if LONG else 0))
+# In 1844344, rows refer to a key of MariaDB that is a time of 24 hours or more.
+SEEDS = SEEDS or sorted({*range(3 * SEED - 3, 3 * SEED + (177 if LONG else 0)), 1844344})
 ZONES = ["UTC", "UTC", "Europe/Berlin", "America/St_Johns"]
 SOURCE, TARGET = 0, 1
 

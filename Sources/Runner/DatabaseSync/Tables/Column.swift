@@ -69,6 +69,7 @@ struct Column {
     func portable(_ value: SQLValue) -> SQLValue {
         switch value {
         case .text(let text) where isPadded: .text(Self.trimmed(text, " "))
+        case .time(let text) where dialect != .sqlite: .time(Self.withoutTrailingZeros(text))
         // How SQLite is given an infinite key.
         case .number("9e999") where kind == .float: .text("Infinity")
         case .number("-9e999") where kind == .float: .text("-Infinity")
