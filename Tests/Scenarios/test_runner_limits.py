@@ -18,12 +18,14 @@ class TenantTests(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
         cls.folder, cls.server = temporary_folder(cls.addClassCleanup), Echo(cls.addClassCleanup)
-        for name in ("north", "south", "shared"):
+        for name in ("north", "south", "shared", "jobs"):
             (cls.folder / name).mkdir()
+        (cls.folder / "jobs/before.csv").write_text("of whoever wrote it")
+        folders = [cls.folder / "jobs", f"*={cls.folder}/shared", f"north={cls.folder}/north", f"south={cls.folder}/south"]
         allowed = {
-            "allow-folder": [cls.folder / "shared", f"north={cls.folder}/north", f"south={cls.folder}/south"],
+            "allow-folder": folders,
             "allow-host": [f"north={cls.server.host}"],
-            "allow-command": ["north=/bin/sh", "/bin/sleep"],
+            "allow-command": ["north=/bin/sh", "west=/bin/sh", "<default>=/bin/sh", "/bin/sleep"],
             # No job of this tenant has to finish in time.
             "max-time": ["5m", "east=1s"],
             "max-memory-megabytes": ["256", "north=512"],
@@ -38,7 +40,7 @@ class TenantTests(unittest.TestCase):
         thalweg.environment["THALWEG_TOKEN"] = token
         cls.api = thalweg.api
         cls.api.authorization = f"Bearer {token}"
-        for tenant in ("north", "south", "east"):
+        for tenant in ("north", "south", "east", "west"):
             thalweg.cli("tenants", "create", tenant)
 
     def run_step(self, tenant, **step):
@@ -54,6 +56,47 @@ class TenantTests(unittest.TestCase):
         (self.folder / "shared/all.txt").write_text("for all")
         read = self.run_step("south", file={"action": "read", "path": f"{self.folder}/shared/all.txt"})
         self.assertEqual(read["content"], "for all")
+
+    def test_each_tenant_has_its_part_of_a_folder_that_names_none(self):
+        jobs = self.folder / "jobs"
+        for tenant in ("<default>", "west"):
+            self.run_step(tenant, file={"action": "write", "path": "export.csv", "content": f"of {tenant}"})
+        self.assertEqual([(jobs / name).read_text() for name in ("export.csv", "@west/export.csv")], ["of <default>", "of west"])
+        for tenant, path in [("west", "export.csv"), ("south", "@west/export.csv"), ("<default>", "@west/export.csv")]:
+            self.assertIn("NOT_ALLOWED", self.run_step(tenant, file={"action": "read", "path": f"{jobs}/{path}"}))
+        self.assertIn("NOT_ALLOWED", self.run_step("<default>", file={"action": "move", "path": "@west", "to": "mine"}))
+        listed = self.run_step("<default>", file={"action": "list", "path": ".", "pattern": "*"})
+        self.assertEqual([word in json.dumps(listed) for word in ("before.csv", "@west", "tenants")], [True, False, False])
+        for step in ({"action": "read"}, {"action": "write", "content": "more"}):
+            self.assertIn(f"--allow-folder '*={jobs}'", self.run_step("west", file={"path": "before.csv", **step}))
+        self.run_step("<default>", file={"action": "write", "path": "@archive/old.csv", "content": "no tenant's"})
+
+    def test_a_program_reads_nothing_of_the_node_or_of_other_tenants(self):
+        jobs, data = self.folder / "jobs", self.thalweg.root / "data"
+        self.assertTrue((data / "format").exists())
+        (self.folder / "north/secret.txt").write_text("north")
+        for tenant in ("<default>", "west"):
+            self.run_step(tenant, file={"action": "write", "path": "secret.txt", "content": tenant})
+        paths = [data / "format", self.folder / "north/secret.txt", jobs / "secret.txt", jobs / "@west/secret.txt"]
+        # The paths are no part of the script, so that only the confinement keeps it from them.
+        script = 'for p in $PATHS; do cat "/$p" /proc/*/root/"$p" 2>/dev/null | head -c 4 || true; done; mv "/$NODE" "/$NODE.x" || echo " $LD_X"'
+        variables = {"PATHS": " ".join(str(path)[1:] for path in paths), "NODE": str(self.thalweg.root)[1:], "LD_X": "a $b"}
+        for tenant, own in [("<default>", "<def"), ("west", "west"), ("north", "nort")]:
+            self.assertEqual(self.run_step(tenant, shell={"script": script, "env": variables})["output"], f"{own} a $b")
+        self.assertIn("Each tenant has a folder", self.run_step("west", shell={"script": f"cat {jobs}/secret.txt"}))
+        own = {"script": f"echo more >> secret.txt; cat {jobs}/@west/secret.txt", "directory": "."}
+        self.assertEqual(self.run_step("west", shell=own)["output"], "westmore")
+
+    def test_the_id_of_a_deleted_tenant_is_refused_while_its_data_is_left(self):
+        for _ in range(2):
+            self.thalweg.cli("tenants", "create", "gone")
+            self.thalweg.cli("tenants", "delete", "gone")
+        self.thalweg.cli("tenants", "create", "gone")
+        self.api.call("PUT", "/thalweg/v1/objects/notes/one?tenantId=gone", {"text": "private"})
+        self.thalweg.cli("tenants", "delete", "gone")
+        self.assertIn("thalweg tenants adopt gone", self.thalweg.cli("tenants", "create", "gone", check=False).stderr)
+        self.thalweg.cli("tenants", "adopt", "gone")
+        self.assertEqual(self.api.call("GET", "/thalweg/v1/objects/notes/one?tenantId=gone"), {"text": "private"})
 
     def test_hosts(self):
         before = len(self.server.requests)

@@ -2,12 +2,15 @@ import Glibc
 import ProcessKit
 import StorageFiles
 
-/// A folder on a local or shared file system that has hard links.
+/// A folder on a local or shared file system that has hard links. Only its owner and group may read it.
 struct FolderStore: FileStore {
     let root: String
 
     func prepare() throws {
         try Files.makeFolder(root)
+        // This also closes what is there already. It fails in another user's folder, whose rights are that user's choice.
+        var facts = stat()
+        if stat(root, &facts) == 0, facts.st_mode & S_ISVTX == 0 { chmod(root, facts.st_mode & 0o7700) }
         try? FileReplacement.synchronize(folder: root + "/..")
     }
 
@@ -87,7 +90,7 @@ struct FolderStore: FileStore {
             }
             folder += "/\(part)"
         }
-        let draft = try FileReplacement(of: "\(root)/\(path)", mode: 0o666)
+        let draft = try FileReplacement(of: "\(root)/\(path)", mode: 0o660)
         try draft.write(content)
         return draft
     }

@@ -38,7 +38,7 @@ enum MachineChecks {
         }
         if access("/usr/bin/bwrap", X_OK) == 0, !Sandbox.isAvailable {
             let fix = "Allow user namespaces (sysctl user.max_user_namespaces, and the container's security profile)."
-            found.append(Diagnosis("sandbox", "Bubblewrap does not work here, so plug-ins have no sandbox.", fix: fix))
+            found.append(Diagnosis("sandbox", "Bubblewrap does not work here, so jobs have no sandbox.", fix: fix))
         }
         return found
     }

@@ -5,6 +5,10 @@ package struct Allowances: Sendable {
     /// `HOST`, `HOST:PORT`, `*.DOMAIN` or `*`.
     package var hosts: [String] = []
     package var folders: [String] = []
+    /// Those of `folders` that name no tenant. Each tenant has its own part of them: see ``TenantFolder``.
+    package var dividedFolders: [String] = []
+    /// The keys and data of the node whose runner this is, if that has logins.
+    package var nodePaths: [String] = []
     /// The ids of the plug-ins that may open sockets of their own.
     package var networkPlugins: [String] = []
     /// The most time that an attempt may take; nil for no limit.
@@ -18,14 +22,24 @@ package struct Allowances: Sendable {
     /// What single tenants get: further commands, hosts and folders, and other limits.
     package var tenants: [String: Allowances] = [:]
 
+    /// In the allowances of one tenant: its id, unless it is the default tenant.
+    package private(set) var tenant: String?
+    /// In the allowances of one tenant: the commands that name it, and the folders that only name others.
+    package private(set) var ownCommands: [String] = []
+    package private(set) var otherFolders: [String] = []
+
     package init() {}
 
     /// What holds for the jobs of one tenant. Its own folders come first, so relative paths lead there.
     package func of(tenant: String?) -> Allowances {
         var result = self
         result.tenants = [:]
+        result.tenant = tenant == "<default>" ? nil : tenant
+        let usable = folders + (tenant.flatMap { tenants[$0]?.folders } ?? [])
+        result.otherFolders += tenants.values.flatMap(\.folders).filter { !usable.contains($0) }
         guard let own = tenant.flatMap({ tenants[$0] }) else { return result }
         result.add(own)
+        result.ownCommands = own.commands
         (result.time, result.megabytes) = (own.time ?? time, own.megabytes ?? megabytes)
         return result
     }

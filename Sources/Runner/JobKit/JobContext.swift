@@ -63,7 +63,7 @@ package struct JobContext: Sendable {
     package var tenantID: String? { objects?.tenantID }
     /// Those of the tenant that the work is for.
     package var allowances: Allowances { resources.allowances.of(tenant: objects?.tenantID) }
-    package var folders: AllowedFolders { AllowedFolders(allowances.folders, makesFolders: attempt.dryRun == nil) }
+    package var folders: AllowedFolders { AllowedFolders(allowances, makesFolders: attempt.dryRun == nil) }
     package var files: JobFiles {
         JobFiles(folders: folders, attempt: attempt, access: objects, copies: shared(ObjectCopies.self))
     }

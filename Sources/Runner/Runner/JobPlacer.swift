@@ -32,7 +32,7 @@ final class JobPlacer: Sendable {
     func place(_ paths: [String]) async throws {
         let local = paths.filter { !$0.isEmpty && !ObjectPath.isObject($0) }
         guard !local.isEmpty else { return }
-        let folders = AllowedFolders(allowances.of(tenant: cluster.job.tenantID).folders)
+        let folders = AllowedFolders(allowances.of(tenant: cluster.job.tenantID))
         // Relative paths lead to each runner's first folder, whatever it is called.
         let named = local.map { path in
             LocalPaths.isOfMachine(path) ? path : path.hasPrefix("/") ? AllowedFolders.plain(path) : "."

@@ -36,8 +36,8 @@ package struct RunnerOptions: ParsableArguments {
 
     @Option(
         help: ArgumentHelp(
-            "A folder that jobs may read and write; repeatable. Write TENANT= before a folder, host or command to "
-                + "allow it for one tenant only.",
+            "A folder that jobs may read and write; repeatable. Each tenant has its own part of it, unless *= "
+                + "precedes it. TENANT= before a folder, host or command allows that for one tenant only.",
             valueName: "folder"
         ),
         completion: .directory
@@ -94,6 +94,9 @@ package struct RunnerOptions: ParsableArguments {
     @Flag(help: .hidden)
     var supervised = false
 
+    @Option(help: .hidden)
+    var nodePath: [String] = []
+
     @OptionGroup var common: CommonOptions
 
     package init() {}
@@ -105,7 +108,7 @@ package struct RunnerOptions: ParsableArguments {
         (settings.authorities, settings.runsPlugins) = (self.trust, !self.noPlugins)
         (settings.timeLimits, settings.memoryLimits) = (self.maxTime, self.maxMemoryMegabytes)
         settings.takesConnectors = self.camundaConnectors
-        settings.networkPlugins = self.allowPluginNetwork
+        (settings.networkPlugins, settings.nodePaths) = (self.allowPluginNetwork, self.nodePath)
         return settings
     }
 

@@ -8,9 +8,13 @@ import PluginManifest
 extension RunnerSettings {
     typealias Entry = (tenant: String?, value: String)
 
+    /// Before a folder, it lets all tenants use the same files.
+    private static let sharing = "*="
+
     /// A path may have an equals sign too, but begins with a slash.
     static func entries(_ texts: [String]) -> [Entry] {
         texts.map { text in
+            if text.hasPrefix(Self.sharing) { return (nil, String(text.dropFirst(Self.sharing.count))) }
             guard !text.hasPrefix("/"), let sign = text.firstIndex(of: "=") else { return (nil, text) }
             return (String(text[..<sign]), String(text[sign...].dropFirst()))
         }
@@ -30,6 +34,8 @@ extension RunnerSettings {
         apply(self.commands) { $0.commands.append($1) }
         apply(self.hosts) { $0.hosts.append($1) }
         apply(self.folders) { $0.folders.append($1) }
+        allowances.dividedFolders = self.folders.filter { $0.hasPrefix("/") }
+        allowances.nodePaths = self.nodePaths
         apply(self.networkPlugins) { $0.networkPlugins.append($1) }
         apply(self.timeLimits) { $0.time = DurationArgument(parsing: $1)?.duration }
         apply(self.memoryLimits) { $0.megabytes = Int($1) }

@@ -13,6 +13,8 @@ package struct RunnerSettings: Sendable {
     package var commands: [String] = []
     package var hosts: [String] = []
     package var folders: [String] = []
+    /// For a node's own runner: what its jobs must not read.
+    package var nodePaths: [String] = []
     package var networkPlugins: [String] = []
     /// Durations and megabytes, as they were typed.
     package var timeLimits: [String] = []
@@ -88,7 +90,7 @@ package struct RunnerSettings: Sendable {
             ("label", self.labels), ("allow-command", self.commands), ("allow-host", self.hosts),
             ("allow-folder", self.folders), ("parallel", [String(self.parallel)]), ("lease", [self.lease]),
             ("trust", self.authorities), ("max-time", self.timeLimits), ("max-memory-megabytes", self.memoryLimits),
-            ("allow-plugin-network", self.networkPlugins),
+            ("allow-plugin-network", self.networkPlugins), ("node-path", self.nodePaths),
         ]
         return lists.flatMap { name, values in values.map { "--\(name)=\($0)" } }
             + (self.runsPlugins ? [] : ["--no-plugins"])

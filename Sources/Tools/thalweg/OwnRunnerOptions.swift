@@ -40,8 +40,8 @@ struct OwnRunnerOptions: ParsableArguments {
 
     @Option(
         help: ArgumentHelp(
-            "A folder that jobs may read and write; repeatable. Write TENANT= before a folder, host or command to "
-                + "allow it for one tenant only.",
+            "A folder that jobs may read and write; repeatable. Each tenant has its own part of it, unless *= "
+                + "precedes it. TENANT= before a folder, host or command allows that for one tenant only.",
             valueName: "folder"
         ),
         completion: .directory
@@ -178,15 +178,19 @@ struct OwnRunnerOptions: ParsableArguments {
     ///
     /// - Parameters:
     ///   - api: gets the runner's metrics.
+    ///   - nodePaths: what its jobs must not read.
     ///   - isUrgent: whether a stop interrupts the running jobs.
     func runner(
         of node: ThalwegNode,
         _ api: inout HTTPAPIConfiguration,
         hasTenants: Bool,
+        hiding nodePaths: [String],
         isUrgent: @escaping @Sendable () -> Bool,
         _ logger: Logger
     ) -> [any Service] {
         guard isOn else { return [] }
+        var settings = settings
+        settings.nodePaths = nodePaths
         let token = SecretHash.randomText(bytes: 32)
         var access = Gatekeeper.Settings()
         (access.hasTenants, access.runner) = (hasTenants, (token, settings.jobTypes))

@@ -281,6 +281,7 @@ struct ServeCommand: AsyncParsableCommand {
         try usage { try configuration.setLabels(site: site, electionPriority: electionPriority) }
         if testMode { return try await serveTests(configuration, logger: logger) }
         try TestFolder.checkIsOrdinary(data)
+        try checkJobFolders()
         try FolderReplacement.complete(folder: data, logger: logger)
         // After the options are checked, since an import cannot be undone; before signals are caught, since it can be
         // ended at any point.

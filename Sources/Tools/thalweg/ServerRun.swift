@@ -120,7 +120,14 @@ struct ServerRun {
         TracingFeature.startExport(with: api.services)
         SubscriptionsFeature.startDeliveries(with: api.services, gate: gate)
         InboxFeature.startMail(with: api.services, gate: gate)
-        return options.runner.runner(of: node, &api, hasTenants: options.login.multiTenancy, isUrgent: isUrgent, logger)
+        return options.runner.runner(
+            of: node,
+            &api,
+            hasTenants: options.login.multiTenancy,
+            hiding: options.privatePaths,
+            isUrgent: isUrgent,
+            logger
+        )
     }
 
     func printAddress(_ port: Int, isSecure: Bool) {

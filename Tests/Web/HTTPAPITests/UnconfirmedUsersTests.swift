@@ -8,6 +8,7 @@ import Testing
 /// A node that has a quorum, but is too far behind to confirm its copy of the users.
 private struct UnconfirmedIdentities: IdentityGateway {
     let lastKnown: IdentityRegistry
+    let isUnconfirmed = true
 
     func inForce(isStrict: Bool) async -> IdentityRegistry? { nil }
     func spread() async -> [UInt64] { [] }

@@ -189,13 +189,19 @@ import Testing
             #expect(deletion.status == 204 && deletion.header("Thalweg-Unconfirmed-Nodes")?.contains("3") == true)
             #expect([401, 503].contains(try await afterwards))
 
-            // Without a majority a strict node refuses, and another goes on with what it knows.
+            // Without a majority a strict node refuses, and another serves administrators and monitoring.
+            let reader = try await root.user("reader", in: "roles/reader")
             for node in 1...2 { try await cluster[node].kill() }
             try await Self.until(cluster[3], is: 503, Self.me, as: root)
             try await cluster[3].kill()
             try await onOwnThread { try cluster[2].launch(["--auth"]) }
             try await Self.until(cluster[2], is: 200, "/thalweg/v1/cluster/status", as: root)
             #expect(try await Account(cluster[2]).status("GET", Self.me) == 401)
+            let search = "/v2/variables/search?consistency=stale"
+            try await Self.until(cluster[2], is: 200, Self.me, as: root)
+            #expect(try await root.at(cluster[2]).send("POST", search, "{}").status == 200)
+            #expect(try await reader.at(cluster[2]).send("POST", search, "{}").status == 503)
+            #expect(try await reader.at(cluster[2]).status("GET", "/thalweg/v1/cluster/status") == 200)
         }
     }
 

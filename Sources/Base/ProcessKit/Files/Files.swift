@@ -85,8 +85,8 @@ extension Files {
     }
 
     /// Makes a new, empty folder for temporary files.
-    package static func makeTemporaryFolder() throws -> String {
-        var template = Array("\(SystemText.environment("TMPDIR") ?? "/tmp")/thalweg.XXXXXX".utf8CString)
+    package static func makeTemporaryFolder(in parent: String? = nil) throws -> String {
+        var template = Array("\(parent ?? SystemText.environment("TMPDIR") ?? "/tmp")/thalweg.XXXXXX".utf8CString)
         guard mkdtemp(&template) != nil else { throw SystemFailure.system("make a temporary folder") }
         return String(decoding: template.dropLast().map { UInt8(bitPattern: $0) }, as: UTF8.self)
     }

@@ -59,6 +59,7 @@ enum EntityRoutes {
 
     static func creation(of kind: EntityKind) -> Shape {
         Shape([(kind.idName, .matching("^[A-Za-z0-9_.@+~-]{1,256}$"))]).and(properties(of: kind))
+            .and(kind == .tenant ? ["adoptData?": .boolean] : [:])
     }
 
     private static func entityRoutes(_ kind: EntityKind) -> [Route] {
@@ -224,6 +225,11 @@ enum EntityRoutes {
 
     private static func create(_ kind: EntityKind, _ call: Call) async throws -> Response {
         let record = try await Self.record(kind, name: nil, call)
+        if kind == .tenant, call.backend.gate?.hasTenants == true, try call.object().bool("adoptData") != true,
+            try await call.identityRegistry()[record.entity] == nil
+        {
+            try await call.checkHasNoData(tenantID: record.entity.name)
+        }
         return try await call.change(.create(record)) { _ in .item(record.row, kind.view, status: 201) }
     }
 

@@ -76,7 +76,9 @@ package final class Gatekeeper: Gate {
     package func admit(_ call: Call, to need: RouteNeed) async throws -> (any Caller)? {
         guard need != .open || self.settings.runner != nil else { return nil }
         if let registry = await self.identities.inForce(isStrict: self.settings.isStrict) {
-            return try await self.admit(call, to: need, by: registry)
+            let caller = try await self.admit(call, to: need, by: registry)
+            guard need == .monitoring || self.isServed(caller.access) else { throw Problem.identitiesUnsure }
+            return caller
         }
         guard need == .monitoring else { throw Problem.identitiesUnsure }
         if !self.settings.isStrict {
@@ -89,6 +91,11 @@ package final class Gatekeeper: Gate {
         // The readiness check shows this reason to everybody.
         let reason = await call.backend.status.notReadyReason().map { ". This one is not ready: \($0)" } ?? ""
         throw Problem(status: 503, title: "UNAVAILABLE", detail: Problem.identitiesUnsure.detail + reason)
+    }
+
+    /// A node that is cut off may have missed a revocation. It serves only those who have to end the outage.
+    private func isServed(_ access: Access) -> Bool {
+        !self.identities.isUnconfirmed || access.isAdministrator || self.settings.runner != nil
     }
 
     private func admit(_ call: Call, to need: RouteNeed, by known: IdentityRegistry) async throws -> any Caller {
@@ -288,7 +295,7 @@ package final class Gatekeeper: Gate {
     func stillAdmits(_ caller: Login) async -> Bool {
         // A client that has disconnected gets no response, but a server that shuts down cancels the wait and responds.
         let registry = Task.isCancelled ? self.identities.lastKnown : try? await self.identityRegistry()
-        guard let proof = try? await self.renewed(caller.proof) else { return false }
+        guard let proof = try? await self.renewed(caller.proof), self.isServed(caller.access) else { return false }
         return registry.flatMap { self.principal(proof, $0) }?.access.covers(caller.access) ?? false
     }
 

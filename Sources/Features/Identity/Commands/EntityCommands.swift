@@ -61,8 +61,31 @@ struct TenantsCommand: AsyncParsableCommand, EntityFamily {
               thalweg tenants create shop
               thalweg tenants add shop --group sales
             """,
-        subcommands: Members.commands(of: Self.self) + [Quota.self]
+        subcommands: Members.commands(of: Self.self) + [Adopt.self, Quota.self]
     )
+
+    struct Adopt: AsyncParsableCommand {
+        static let configuration = CommandConfiguration(
+            commandName: "adopt",
+            abstract: "Create a tenant that gets the data which is left under its id, as after a deletion by mistake.",
+            discussion: """
+                Example:
+                  thalweg tenants adopt shop
+                """
+        )
+
+        @Argument(help: "The tenant's id.")
+        var id: String
+
+        @OptionGroup var common: CommonOptions
+
+        func run() async throws {
+            var body = JSONFields(texts: ["tenantId": self.id, "name": self.id])
+            body["adoptData"] = .bool(true)
+            let request = APIRequest(.post, "tenants", body: body, about: "tenant \(self.id)")
+            try await self.common.perform { try await $0.change(request, saying: "created tenant \(self.id)") }
+        }
+    }
 
     struct Quota: AsyncParsableCommand {
         static let configuration = CommandConfiguration(

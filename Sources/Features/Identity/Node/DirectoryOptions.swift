@@ -21,6 +21,8 @@ package struct DirectoryOptions: ParsableArguments {
     @Option(help: .setting("A file with that account's password.", valueName: "file", .secretFile), completion: .file())
     var ldapBindPasswordFile: String?
 
+    package var secretFile: String? { ldapBindPasswordFile }
+
     @Option(help: .setting("The subtree with the users.", valueName: "dn", .agreedInSite))
     var ldapUserBase: String?
 

@@ -5,6 +5,9 @@ package protocol IdentityGateway: Sendable {
     /// What the node has at this moment, however old.
     var lastKnown: IdentityRegistry { get }
 
+    /// Whether the node has tried in vain to confirm `lastKnown`, which may therefore lack a revocation.
+    var isUnconfirmed: Bool { get }
+
     /// The identities that requests are checked against, including every acknowledged change. It rarely waits.
     ///
     /// - Parameter isStrict: whether a node that is cut off from the majority of group 0 refuses to use its own copy.

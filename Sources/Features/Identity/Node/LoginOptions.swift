@@ -80,6 +80,8 @@ package struct LoginOptions: ParsableArguments {
     )
     var oidcClientSecretFile: String?
 
+    package var secretFile: String? { oidcClientSecretFile }
+
     @Option(help: .setting("The scopes that single sign-on asks for, separated by commas.", valueName: "scopes"))
     var oidcScopes = "openid,profile,email"
 

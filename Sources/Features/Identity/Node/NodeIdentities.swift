@@ -41,6 +41,8 @@ final class NodeIdentities: IdentityGateway {
 
     var lastKnown: IdentityRegistry { committed.withLock { $0.registry } }
 
+    var isUnconfirmed: Bool { state.withLock { $0.tryingSince }.map { .now - $0 >= Self.patience } ?? false }
+
     func inForce(isStrict: Bool) async -> IdentityRegistry? {
         let start = ContinuousClock.now
         var (now, pause) = (start, Duration.milliseconds(1))
@@ -48,8 +50,7 @@ final class NodeIdentities: IdentityGateway {
             let known = renewIfDue(at: now)
             // On a single server, no other node can change them.
             if let time = known.confirmedAt, link == nil || now - time < Self.lease { return lastKnown }
-            let isHopeless = known.tryingSince.map { now - $0 >= Self.patience } ?? false
-            if isHopeless, isCutOff { return isStrict ? nil : lastKnown }
+            if isUnconfirmed, isCutOff { return isStrict ? nil : lastKnown }
             guard now - start < Self.patience, (try? await Task.sleep(for: pause)) != nil else { return nil }
             (now, pause) = (.now, min(pause * 2, .milliseconds(50)))
         }

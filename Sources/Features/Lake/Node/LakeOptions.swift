@@ -51,6 +51,7 @@ package struct LakeOptions: ParsableArguments, Sendable {
     package init() {}
 
     package var isOn: Bool { lake != nil }
+    package var location: String? { lake }
 
     package func validate() throws { _ = try settings(clock: NodeClock()) }
 

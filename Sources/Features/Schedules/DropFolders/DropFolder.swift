@@ -49,6 +49,7 @@ final class DropFolder: Sendable {
     /// Makes the folder if it is not there.
     init(_ path: String) throws {
         try? FileManager.default.createDirectory(atPath: path, withIntermediateDirectories: true)
+        Self.markTenant(of: URL(filePath: path).deletingLastPathComponent())
         let inbox = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC)
         guard inbox >= 0 else { throw FolderFailure("open it") }
         do {
@@ -63,6 +64,14 @@ final class DropFolder: Sendable {
     deinit {
         close(work)
         close(inbox)
+    }
+
+    /// Tells runners that this folder is closed to the default tenant's jobs, as they mark the tenants' folders too.
+    private static func markTenant(of folder: URL) {
+        guard folder.lastPathComponent.hasPrefix("@") else { return }
+        let marks = folder.deletingLastPathComponent().path + "/.thalweg-tenants"
+        if mkdir(marks, 0o755) == 0 { chmod(marks, 0o755) }
+        close(open("\(marks)/\(folder.lastPathComponent)", O_RDONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0o644))
     }
 
     private static func subfolder(_ name: String, of parent: Int32) throws -> Int32 {

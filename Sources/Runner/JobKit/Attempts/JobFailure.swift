@@ -37,6 +37,14 @@ package struct JobFailure: Error, Equatable, Sendable, CustomStringConvertible {
         return failure
     }
 
+    /// - Parameter programs: what cannot be confined.
+    package static func nodeIsExposed(to programs: String) -> JobFailure {
+        notAllowedHere(
+            "\(programs) could read this node's keys and data, because bubblewrap does not work for its own runner. "
+                + "Run them on a runner with a user of its own, such as the unit thalweg-runner"
+        )
+    }
+
     package static func unsupported(_ text: String) -> JobFailure { JobFailure("NOT_SUPPORTED", text, isFinal: true) }
     package static func tooLarge(_ text: String) -> JobFailure { JobFailure("TOO_LARGE", text, isFinal: true) }
     package static func badContent(_ text: String) -> JobFailure { JobFailure("BAD_CONTENT", text, isFinal: true) }

@@ -32,10 +32,19 @@ package final class Descriptor: Sendable {
 package struct AllowedFolders: Sendable {
     private let roots: [[String]]
     private let makesFolders: Bool
+    /// Those of which each tenant has its own part.
+    private var divided: [[String]] = []
+    private var tenant: String?
 
     package init(_ paths: [String], makesFolders: Bool = true) {
         roots = paths.map(Self.names)
         self.makesFolders = makesFolders
+    }
+
+    /// - Parameter allowances: those of one tenant.
+    package init(_ allowances: Allowances, makesFolders: Bool = true) {
+        self.init(allowances.folders, makesFolders: makesFolders)
+        (divided, tenant) = (allowances.dividedFolders.map(Self.names), allowances.tenant)
     }
 
     /// Splits by bytes: a slash followed by a combining accent is another character, but the same separator.
@@ -50,7 +59,29 @@ package struct AllowedFolders: Sendable {
     package func locate(_ path: String, isTarget: Bool = false) throws -> FilePlace {
         let (root, names) = try split(path)
         let top = FilePlace(folder: try Descriptor(folder: root), name: ".", path: root)
-        return try top.descend(names, isTarget: isTarget && makesFolders)
+        guard let tenant, let depth = depthOfOwnFolder(root, names) else {
+            return try top.descend(names, isTarget: isTarget && makesFolders)
+        }
+        let (above, rest) = (try top.descend(Array(names[..<depth]), isTarget: false), Array(names[(depth + 1)...]))
+        if depth == 0 { try TenantFolder.refuseLeftBehind(rest, in: root, of: tenant, isTarget: isTarget) }
+        let parent = try above.openFolder()
+        var own = above.child(names[depth], in: parent)
+        try TenantFolder.make(own.name, in: parent, path: own.path)
+        own.advice = depth == 0 ? TenantFolder.remedy(root, tenant) : nil
+        return try own.descend(rest, isTarget: isTarget && makesFolders)
+    }
+
+    /// The tenant's part of a divided folder that this path leads into; nil for other folders.
+    package func ownFolder(around path: String) throws -> String? {
+        let (root, names) = try split(path)
+        return depthOfOwnFolder(root, names).map { ([root] + names[...$0]).joined(separator: "/") }
+    }
+
+    /// A drop folder, with its tenants' parts, may lie anywhere in an allowed folder.
+    private func depthOfOwnFolder(_ root: String, _ names: [String]) -> Int? {
+        guard let tenant, divided.contains(Self.names(in: root)) else { return nil }
+        let first = names.firstIndex { $0.hasPrefix("@") }
+        return first.flatMap { names[$0] == TenantFolder.name(of: tenant) ? $0 : nil }
     }
 
     /// The allowed folder of a path, and the names below it. It touches no disk.
@@ -65,7 +96,9 @@ package struct AllowedFolders: Sendable {
         guard !path.isEmpty, !path.utf8.contains(0), !given.contains(".."), path.utf8.count < 4_096 else {
             throw JobFailure.notAllowed("The path \(quoted(path)) must not contain '..'")
         }
-        let names = path.utf8.first == UInt8(ascii: "/") ? given : (roots.first ?? []) + given
+        var start = roots.first ?? []
+        if let tenant, divided.contains(start) { start.append(TenantFolder.name(of: tenant)) }
+        let names = path.utf8.first == UInt8(ascii: "/") ? given : start + given
         guard let root = roots.filter({ names.starts(with: $0) }).max(by: { $0.count < $1.count }) else {
             throw JobFailure.notAllowedHere(
                 "The path \(quoted(path)) is not in a folder that this runner allows. Start it with --allow-folder"
@@ -74,7 +107,13 @@ package struct AllowedFolders: Sendable {
         guard names.last != DiskMark.fileName else {
             throw JobFailure.notAllowed("\(quoted(path)) is the runner's mark of its disk. Use another name")
         }
-        return ("/" + root.joined(separator: "/"), Array(names.dropFirst(root.count)))
+        let (folder, below) = ("/" + root.joined(separator: "/"), Array(names.dropFirst(root.count)))
+        if let tenant, divided.contains(root), depthOfOwnFolder(folder, below) == nil {
+            throw JobFailure.notAllowedHere(
+                "The path \(quoted(path)) is not this tenant's. \(TenantFolder.remedy(folder, tenant))"
+            )
+        }
+        return (folder, below)
     }
 }
 
@@ -84,6 +123,8 @@ package struct FilePlace: Sendable {
     package let name: String
     /// For results and messages.
     package let path: String
+    /// What to do if nothing is there.
+    var advice: String?
 
     /// Nil if nothing is there.
     package var facts: stat? {
@@ -98,12 +139,20 @@ package struct FilePlace: Sendable {
     package func descend(_ names: [String], isTarget: Bool) throws -> FilePlace {
         try names.reduce(self) { place, name in
             if isTarget, mkdirat(place.folder.number, place.name, 0o777) == 0 { fsync(place.folder.number) }
-            return place.child(name, in: try place.openFolder())
+            let child = place.child(name, in: try place.openFolder())
+            guard !child.isOfOtherTenant else {
+                throw JobFailure.notAllowed("\(quoted(child.path)) belongs to another tenant. Use another name")
+            }
+            return child
         }
     }
 
-    private func child(_ name: String, in folder: Descriptor) -> FilePlace {
-        FilePlace(folder: folder, name: name, path: (path == "/" ? "" : path) + "/" + name)
+    private var isOfOtherTenant: Bool { name == TenantFolder.marks || TenantFolder.isMarked(name, in: folder) }
+
+    fileprivate func child(_ name: String, in folder: Descriptor) -> FilePlace {
+        var child = FilePlace(folder: folder, name: name, path: (path == "/" ? "" : path) + "/" + name)
+        child.advice = advice
+        return child
     }
 
     package func openFolder() throws -> Descriptor {
@@ -138,7 +187,7 @@ package struct FilePlace: Sendable {
             }
             names.append(name)
         }
-        return names.sorted().map { child($0, in: own) }
+        return names.sorted().map { child($0, in: own) }.filter { !$0.isOfOtherTenant }
     }
 }
 

@@ -2,7 +2,8 @@ import Glibc
 import ProcessKit
 import StorageFiles
 
-/// The random id in a hidden file of an allowed folder. Runners that read the same id share a disk.
+/// The random id in a hidden file of an allowed folder. Runners that read the same id share a disk. The file's third
+/// word says that tenants have been kept apart there since it was written.
 package struct DiskMark: Equatable, Sendable {
     package static let fileName = ".thalweg-disk"
     private static let sampledEntries = 1_000
@@ -28,20 +29,25 @@ package struct DiskMark: Equatable, Sendable {
         identity = own
         id = String(decoding: words[0], as: UTF8.self)
         since = words.dropFirst().first.flatMap { Int(String(decoding: $0, as: UTF8.self)) } ?? 0
+        if words.count < 3 { try? Self.draft(of: path, id: id, since: since).commit() }
     }
 
-    private static func create(at path: String, in folder: String, like former: DiskMark?) throws {
+    private static func draft(of path: String, id: String, since: Int) throws -> FileReplacement {
         let draft = try FileReplacement(of: path, mode: 0o644)
         // Runners on a shared disk may be other users.
         fchmod(draft.descriptor, 0o644)
+        try draft.write(Array("\(id) \(since) divided\n".utf8))
+        return draft
+    }
+
+    private static func create(at path: String, in folder: String, like former: DiskMark?) throws {
         let times = Files.names(in: folder).filter { !$0.hasPrefix(".") && $0 != "lost+found" }.prefix(sampledEntries)
             .compactMap { name in
                 var facts = stat()
                 return lstat("\(folder)/\(name)", &facts) == 0 ? facts.st_mtim.tv_sec : nil
             }
         let id = former?.id ?? String(UInt64.random(in: 1 << 63 ... .max), radix: 16)
-        let since = former?.since ?? times.min() ?? time(nil)
-        try draft.write(Array("\(id) \(since)\n".utf8))
+        let draft = try draft(of: path, id: id, since: former?.since ?? times.min() ?? time(nil))
         // Some shares have no hard links. If two runners race there, the loser reads the other id before its next job.
         do { _ = try draft.commitIfAbsent() } catch { try draft.commit() }
     }

@@ -19,8 +19,11 @@ package struct FileSource: Sendable {
     package init(_ place: FilePlace) throws {
         // Opening a pipe would wait for its writer.
         let flags = O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC
-        let file = try Descriptor(openat(place.folder.number, place.name, flags), "read", place.path)
-        try self.init(file, path: place.path, object: nil)
+        let number = openat(place.folder.number, place.name, flags)
+        if number < 0, errno == ENOENT, let advice = place.advice {
+            throw JobFailure("NOT_FOUND", "\(JobFailure.file("read", place.path, ENOENT).text). \(advice)")
+        }
+        try self.init(Descriptor(number, "read", place.path), path: place.path, object: nil)
     }
 
     init(_ file: Descriptor, path: String, object: ObjectPath?) throws {

@@ -290,6 +290,12 @@ struct HTTPJob {
                 redirects < Self.redirectLimit || followsRedirects == true,
                 let next = response.headers.first(name: "Location").flatMap({ URL(string: $0, relativeTo: url) })
             {
+                guard url.scheme?.lowercased() != "https" || next.scheme?.lowercased() != "http" else {
+                    throw JobFailure.notAllowed(
+                        "\(url.shown) redirects to \(next.absoluteURL.shown), which has no TLS. Use that URL if you "
+                            + "trust the way there"
+                    )
+                }
                 (url, redirects) = (next.absoluteURL, redirects + 1)
                 guard redirects <= Self.redirectLimit else {
                     throw JobFailure.invalid("There are more than \(Self.redirectLimit) redirects. Use the final URL")

@@ -18,7 +18,7 @@ struct MentionedPaths {
     /// Paths outside those, which other runners may allow.
     private var others: Set<String> = []
     /// Each path in full.
-    private var named: Set<String> = []
+    private(set) var named: Set<String> = []
 
     /// Also looks into the scripts that the texts name.
     init(in texts: [String], folders: [String]) {

@@ -73,8 +73,11 @@ extension ShellJob: BuiltInJob {
         JobArgument("openFiles", .integer(1...1 << 30), "Open file descriptors."),
     ]
 
+    /// The arguments in which a program may be given a path.
+    static let programTexts = ["command", "script", "arguments", "env", "input"]
+
     static func paths(in with: JSONValue, _ allowances: Allowances) -> [String] {
-        let folders = AllowedFolders(allowances.folders)
+        let folders = AllowedFolders(allowances)
         func isAllowed(_ path: String) -> Bool { (try? folders.split(path)) != nil }
         // A program can read a dropped file by its path alone, also in an argument like `--file=PATH`.
         var own = with.texts.filter(LocalPaths.isDropped).map { text in
@@ -86,13 +89,18 @@ extension ShellJob: BuiltInJob {
         }
         let first = with.objectValue?["command"]?.arrayValue?.first?.stringValue
         let program = first.flatMap { try? AllowedCommands(allowances.commands).path(of: $0) }
-        let texts = ["command", "script", "arguments", "env", "input"].flatMap { with.objectValue?[$0]?.texts ?? [] }
+        let texts = programTexts.flatMap { with.objectValue?[$0]?.texts ?? [] }
         // A dropped file is where its trigger has found it, which need not be its folder's home.
         let mentioned = MentionedPaths(
             in: texts.filter { !LocalPaths.isDropped($0) } + [program].compactMap(\.self),
             folders: allowances.folders
         )
-        return paths(in: with, except: ["directory"]) + own + mentioned.paths
+        // The folder as a whole may not be this tenant's.
+        let usable = mentioned.paths.map { path in
+            allowances.tenant.flatMap { allowances.dividedFolders.map(AllowedFolders.plain).contains(path) ? $0 : nil }
+                .map { "\(path)/\(TenantFolder.name(of: $0))" } ?? path
+        }
+        return paths(in: with, except: ["directory"]) + own + usable
     }
 
     static func isHarmlessToRepeat(_ with: JobArguments) -> Bool { false }

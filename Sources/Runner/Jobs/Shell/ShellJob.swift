@@ -12,11 +12,12 @@ struct ShellJob {
     /// Nil for a folder of its own.
     private let directory: Descriptor?
     private let variables: [(name: String, value: String)]
+    private let confinement: Confinement?
     private let format: String
     private let meanings: [String: String]
 
     init(_ with: JobArguments, _ allowances: Allowances) throws {
-        let (commands, folders) = (AllowedCommands(allowances.commands), AllowedFolders(allowances.folders))
+        let (commands, folders) = (AllowedCommands(allowances.commands), AllowedFolders(allowances))
         let arguments = try Self.commandLine(with)
         variables = try with.pairs("env")
         // Scripts are allowed as `/bin/sh`, whichever shell runs them.
@@ -30,6 +31,9 @@ struct ShellJob {
             input: with["input"]?.contentBytes ?? []
         )
         program.limits = try Self.limits(with, allowances)
+        let texts = (Self.programTexts + ["directory"]).flatMap { with[$0]?.texts ?? [] }
+        let named = allowances.tenant == nil ? [] : MentionedPaths(in: texts, folders: []).named
+        confinement = try Confinement(of: path, named: named, allowances)
         format = try with.word("output")
         meanings = try Self.meanings(with)
         directory = try with.text("directory").map { path in
@@ -98,7 +102,7 @@ struct ShellJob {
 
     func run(_ attempt: Attempt, _ files: ShellFiles) throws -> JSONValue {
         try attempt.check()
-        guard let home = try? Files.makeTemporaryFolder() else {
+        guard let home = try? Files.makeTemporaryFolder(in: confinement?.temporaryFolder) else {
             throw JobFailure("NOT_STARTED", "cannot make a temporary folder: \(SystemText.message(errno))")
         }
         defer { if rmdir(home) != 0 { Files.removeTree(home) } }
@@ -106,11 +110,12 @@ struct ShellJob {
         attempt.noteEffect()
         var program = program
         program.environment = environment(home: home, attempt)
+        let directory = try directory ?? Descriptor(folder: home)
+        let chosen = Set(variables.map(\.name))
+        confinement?.apply(to: &program, home: home, directory: directory, variables: chosen)
         var capture = Capture(attempt)
         defer { capture.finish() }
-        let (ending, leftovers) = try program.run(in: directory ?? Descriptor(folder: home), attempt) {
-            capture.receive($1, from: $0)
-        }
+        let (ending, leftovers) = try program.run(in: directory, attempt) { capture.receive($1, from: $0) }
         capture.finish()
         if leftovers > 0, !attempt.isStopped { attempt.note("Processes that the program left behind were killed.") }
         let errors = String(decoding: capture.errors, as: UTF8.self).split(whereSeparator: \.isNewline).suffix(10)

@@ -47,7 +47,8 @@ package enum Sandbox {
                     + "--allow-host for each of its servers"
             )
         }
-        for folder in needs.folders { _ = try AllowedFolders(allowances.folders).locate(folder).openFolder() }
+        guard allowances.nodePaths.isEmpty || isAvailable else { throw JobFailure.nodeIsExposed(to: "Plug-ins") }
+        for folder in needs.folders { _ = try AllowedFolders(allowances).locate(folder).openFolder() }
     }
 
     /// - Parameters:
@@ -67,6 +68,7 @@ package enum Sandbox {
             var options = ["--ro-bind", files, "/plugin", "--bind", home, "/tmp", "--chdir", "/plugin"]
             if manifest.needs.network { options += ["--share-net"] + readOnly(networkPaths) }
             options += manifest.needs.folders.flatMap { ["--bind", $0, $0] }
+            options += manifest.needs.folders.flatMap(TenantFolder.all).flatMap { ["--tmpfs", $0] }
             // The root and /dev are in memory, which no limit would count.
             options += ["--remount-ro", "/dev", "--remount-ro", "/", "--"]
             (words, visibleHome) = (bubblewrap + options + words, "/tmp")

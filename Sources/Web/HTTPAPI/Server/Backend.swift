@@ -1,6 +1,6 @@
 import Authentication
 package import Gateway
-import StateMachine
+package import StateMachine
 import Synchronization
 
 /// What every route needs besides the request. The services of features are in `configuration.services`.
@@ -21,6 +21,9 @@ package final class Backend: Sendable {
     let renewals = TokenRenewals()
     private let addressRates = RateLimiter()
     private let sharedState = Mutex(Services())
+
+    /// All that can be searched.
+    package var views: [View] { self.content.viewRules.map(\.view) }
 
     init(
         content: APIContent,
