@@ -500,7 +500,7 @@ let targets: [Target] = [
         .cold,
         uses: [
             "BackupCore", "ClusterAdminCommands", "ClusterCertificates", "CommandLineClient", "CommandParsing",
-            "FileStores", "Gateway", "HTTPAPI", "JSON", "Logs", "Node", "ProcessKit",
+            "FileStores", "Gateway", "HTTPAPI", "JSON", "Logs", "Node", "ProcessKit", "SetupKeys",
         ]
     ),
     .library(
@@ -1113,13 +1113,13 @@ let targets: [Target] = [
         "Features/Setup/Keys",
         named: "SetupKeys",
         .cold,
-        uses: ["ClusterCertificates", "Encodings", "Encryption", "Hashing", "Identity", "SettingLayers"]
+        uses: ["ClusterCertificates", "Encodings", "Encryption", "Hashing", "Identity", "Node", "SettingLayers"]
     ),
     .library("Features/Setup/Model", named: "Invitations", .cold, uses: ["Identifiers", "Records", "StateMachine"]),
     .library(
         "Features/Shares",
         uses: [
-            "Encodings", "Gateway", "HTTPAPI", "HTTPMessages", "Identifiers", "JSON", "Networking", "Objects",
+            "Encodings", "Gateway", "HTTPAPI", "HTTPMessages", "Identifiers", "JSON", "Objects",
             "ObjectsFeature", "Outcomes", "Records", "StateMachine",
         ]
     ),
@@ -1248,8 +1248,8 @@ let targets: [Target] = [
             "ClusterCertificates",
             "CommandLineClient", "CommandParsing", "ConnectorsFeature", "DoctorFeature", "Drills", "DrillsFeature",
             "EventsFeature", "FeatureKit", "FileStores", "FleetFeature", "FTPS", "Gateway", "GRPCGateway", "HTTPAPI",
-            "IdentityFeature", "InboxFeature", "InstalledFeatures", "LakeFeature", "LegacyImport", "Lifecycle", "Logs",
-            "Networking",
+            "IdentityFeature", "InboxFeature", "InstalledFeatures", "JSON", "LakeFeature", "LegacyImport", "Lifecycle",
+            "Logs", "Networking",
             "Node", "ObjectsFeature", "OutboundHTTP", "PluginsFeature", "ProcessesFeature", "Runner", "RunnersFeature",
             "SchedulesFeature", "SelfRestart", "SettingLayers", "SettingsFeature", "SetupFeature", "StateMachine",
             "SubscriptionsFeature", "TestMode", "TracingFeature",

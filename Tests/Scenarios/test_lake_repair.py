@@ -33,8 +33,10 @@ class Case(unittest.TestCase):
         flush(self.api)
         return key
 
-    def restart(self, *options):
+    def restart(self, *options, unmasks=False):
         self.thalweg.kill_node(1)
+        if unmasks:
+            self.thalweg.run("unprotect", "lake-masks", "--data", "node1")
         self.thalweg.options = [*OPTIONS, *options]
         self.thalweg.restart_node(1)
 
@@ -85,7 +87,7 @@ class Repair(Case):
         erased = self.commit_one(variables={"name": "erased-text"})
         copy_lake(self.api, self.lake / "variables", self.thalweg.root / "variables")
         self.thalweg.cli("lake", "erase", erased)
-        self.restart()
+        self.restart(unmasks=True)
         self.assertTrue(verify(self.api)["isSound"])
 
         shutil.rmtree(self.lake / "events")

@@ -79,7 +79,7 @@ struct ProductionChecks {
             let problem = "There is no recovery kit, because this server was not made by 'thalweg cluster setup'."
             return Diagnosis("kit", problem, fix: "Run that command here, or keep copies of all key files elsewhere.")
         }
-        let problem = "No recovery kit holds all the keys that are in use."
+        let problem = "No recovery kit holds all the keys that the cluster needs."
         return isCurrent ? nil : Diagnosis("kit", problem, fix: AlarmKind.recoveryKitStale.nextStep)
     }
 

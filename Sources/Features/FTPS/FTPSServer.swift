@@ -16,6 +16,8 @@ package struct FTPSSettings: Sendable {
     let allowsMissingCloseNotify: Bool
     let sessionLimit: Int
     let sessionsPerAddress: Int
+    /// Who may open a data connection; nil for everybody at the client's address.
+    var localUsers: LocalUsers?
 
     /// - Parameter limits: the HTTP server's, which apply too if they are lower.
     package init(
@@ -53,7 +55,11 @@ package final class FTPSServer: Service {
     /// By the client's network.
     private let sessions = Mutex<(all: Int, byAddress: [String: Int])>((0, [:]))
 
-    package init(_ settings: FTPSSettings, backend: Backend) { (self.settings, self.backend) = (settings, backend) }
+    package init(_ settings: FTPSSettings, backend: Backend) {
+        var settings = settings
+        settings.localUsers = backend.configuration.localUsers
+        (self.settings, self.backend) = (settings, backend)
+    }
 
     package func run() async throws {
         let listener = try Listener(host: settings.host, port: settings.port)

@@ -114,11 +114,9 @@ final class FTPSession {
         guard let name = exchange(&user, with: nil) else { return Reply(503, "Send USER first") }
         do {
             try checkRate()
-            let address = control.remoteAddress
             let session = try await ShareSession.logIn(
-                to: backend,
+                ProtocolClient(of: backend, address: control.remoteAddress, at: control.localAddress),
                 protocolName: "FTPS",
-                from: address,
                 user: name,
                 password: command.argument
             )

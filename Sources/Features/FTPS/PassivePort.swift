@@ -61,6 +61,10 @@ final class PassivePort: @unchecked Sendable {
         guard !isClosed, link == nil, stream.remoteAddress.bytes == control.remoteAddress.bytes else {
             return stream.abort()
         }
+        if let users = settings.localUsers {
+            let user = stream.localAddress.flatMap { SocketOwner.user(at: stream.remoteAddress, connectedTo: $0) }
+            guard users.contains(user) else { return stream.abort() }
+        }
         stream.startTLS(settings.tls.context)
         link = Link(stream, .data, allowsMissingCloseNotify: settings.allowsMissingCloseNotify)
         stopWaiting()

@@ -1,7 +1,6 @@
 import Encodings
 package import HTTPAPI
 import HTTPMessages
-package import Networking
 import Objects
 import StateMachine
 
@@ -20,21 +19,20 @@ package struct ShareSession: Sendable {
     private let protocolName: String
     private let headers: HeaderList
 
-    /// A server without login accepts any name and password.
+    /// A server without login accepts any name and password from the users that it serves.
     ///
     /// - Parameters:
     ///   - protocolName: for the audit log, such as `FTPS`.
     ///   - password: the user's password, or one of their API tokens.
     /// - Throws: `unauthorized`, `throttled`, `unavailable`, or `forbidden` for a user without any permission on files.
     package static func logIn(
-        to backend: Backend,
+        _ client: ProtocolClient,
         protocolName: String,
-        from address: NetworkAddress?,
         user: String,
         password: String
     ) async throws(ShareError) -> ShareSession {
         let session = ShareSession(
-            client: ProtocolClient(of: backend, address: address),
+            client: client,
             protocolName: protocolName,
             headers: ["Authorization": "Basic \(Base64.encode(Array("\(user):\(password)".utf8)))"]
         )
@@ -52,6 +50,7 @@ package struct ShareSession: Sendable {
         let result: Result<Value, ShareError>
         var status = 200
         do {
+            try call.checkLocalUser()
             let caller = try await call.backend.gate?.admit(call, to: Share.need)
             call.caller = caller
             result = .success(try await operation(Share(call)))

@@ -67,7 +67,7 @@ struct AccessOptions: ParsableArguments {
     )
     var trustedProxy: [String] = []
 
-    @Flag(help: "Listen on an address that others can reach, even without TLS or without --auth.")
+    @Flag(help: "Serve other machines without TLS or --auth, and other users and proxies without --auth.")
     var insecure = false
 
     private static let fewestConnections = 4
@@ -118,6 +118,9 @@ struct AccessOptions: ParsableArguments {
                 + "with client certificates (--tls-client-ca), or add --insecure."
         )
     }
+
+    /// Nil if logins, client certificates or the operator decide who is served.
+    func localUsers(login: LoginOptions) -> LocalUsers? { login.auth || insecure || tlsClientCa != nil ? nil : .served }
 
     /// Whether only users of this machine can reach the server. One with further names is behind a proxy.
     func isLocal(host: String) -> Bool {

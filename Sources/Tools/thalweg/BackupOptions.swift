@@ -92,23 +92,21 @@ struct BackupOptions: ParsableArguments {
         guard settings.logInterval ?? .zero <= .seconds(60) else {
             throw ValidationError("--backup-log-every must be at most 60s.")
         }
-        settings.keys = try keys(outside: [data] + (isFolder ? [backupDir] : []) + jobFolders)
+        try load(settings.keyFile, outside: [data] + (isFolder ? [backupDir] : []) + jobFolders)
         settings.verification = try verification()
         do { try settings.check() } catch { throw ValidationError("\(error).") }
         return settings
     }
 
-    private func keys(outside folders: [String]) throws -> [BackupKey] {
-        guard let backupKeyFile else { return [] }
+    private func load(_ file: BackupKeyFile, outside folders: [String]) throws {
+        guard let backupKeyFile else { return }
         if let folder = folders.first(where: { OwnRunnerOptions.lies(backupKeyFile, in: $0) }) {
             throw ValidationError(
                 "The backup key is inside '\(folder)'. Keep it apart from the data, the backups and the jobs' folders."
             )
         }
-        let keys: [BackupKey]
-        do { keys = try BackupKey.all(in: backupKeyFile) } catch { throw ValidationError("\(error)") }
+        do { try file.load(backupKeyFile) } catch { throw ValidationError("\(error)") }
         try OwnRunnerOptions.requirePrivate(backupKeyFile, "backup key")
-        return keys
     }
 
     private func verification() throws -> VerificationSettings? {
@@ -124,7 +122,6 @@ struct BackupOptions: ParsableArguments {
             scratch: backupVerifyDir,
             // Also after an upgrade has replaced the program's file.
             command: ["/proc/self/exe", "backup", "verify", "--stop-at-end-of-input"]
-                + (backupKeyFile.map { ["--backup-key-file=\($0)"] } ?? [])
         )
     }
 

@@ -33,6 +33,9 @@ struct RestartInPlace: Sendable {
         return socket
     }
 
+    /// Whether the process lives in the sandbox of a systemd unit that has changed since.
+    static var hasOutdatedUnit: Bool { getenv(variable) != nil && OwnProgram.current.changedUnit != nil }
+
     /// Returns at once at an ordinary start.
     static func awaitEndOfOutage() async {
         guard let text = getenv(outageVariable), let seconds = Int64(String(cString: text)) else { return }

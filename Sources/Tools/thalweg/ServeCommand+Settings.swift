@@ -18,6 +18,7 @@ extension ServeCommand: LayeredArguments {
         let start = try StartSettings(layers, data: data) { layers in
             try explaining(layers, data: data) { try open(layers, data: data) }
         }
+        try requireProtection(by: start.layers, data: data)
         var command = try explaining(start.layers, data: data) {
             // Mistakes of a plain command line are found, and reported, as the server starts.
             start.layers.inheritedNames.isEmpty
@@ -26,6 +27,12 @@ extension ServeCommand: LayeredArguments {
         }
         command.settings = start
         return command
+    }
+
+    private static func requireProtection(by layers: OptionLayers, data: String) throws {
+        if let objection = layers.protections.objection(to: layers.words, folder: data) {
+            throw ValidationError(objection)
+        }
     }
 
     /// Adds where options come from that the operator did not type.
@@ -106,6 +113,7 @@ extension ServeCommand: LayeredArguments {
     func settingsHost() -> SettingsHost? {
         settings.map { start in
             SettingsHost(start, tryServices: Self.tryServices) { [data] layers in
+                try Self.requireProtection(by: layers, data: data)
                 let opened = try Self.open(layers, data: data)
                 _ = try Self.checked(opened, layers)
                 return opened

@@ -43,6 +43,10 @@ struct ServerRun {
     func serve(_ configuration: NodeConfiguration, until stop: StopRequest) async throws {
         let data = options.data
         let host = options.host
+        // The unit of release 0.5.0 hides other users, so its runner would be refused after an upgrade in place.
+        if options.access.localUsers(login: options.login)?.hidesRunner == true, RestartInPlace.hasOutdatedUnit {
+            throw ServeFailure("thalweg exits, so that systemd starts it with its new unit")
+        }
         try SetupFeature.renewCertificate(data: data)
         var api = try apiConfiguration()
         let ftps = try options.ftps.settings(beside: api)
@@ -146,6 +150,7 @@ struct ServerRun {
     func apiConfiguration() throws -> HTTPAPIConfiguration {
         let data = options.data
         var api = try options.access.configuration(host: options.host, port: options.port)
+        api.localUsers = options.access.localUsers(login: options.login)
         api.spoolPath = "\(data)/spool"
         api.services = try options.runner.services(data: data, logRetention: options.retentionDuration())
         api.services[ConnectorModels.self] = ConnectorModels(

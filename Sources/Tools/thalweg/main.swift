@@ -30,7 +30,9 @@ struct Thalweg: AsyncParsableCommand {
 
     private static var groups: [CommandGroup] {
         let server: Subcommands = [.cluster: [ServeCommand.self]]
-        let tools: Subcommands = [.cluster: DrillCommands.subcommands, .security: [ContextCommand.self]]
+        let tools: Subcommands = [
+            .cluster: DrillCommands.subcommands, .security: [ContextCommand.self, UnprotectCommand.self],
+        ]
         let all = [server] + installedFeatures.map(\.commands) + [tools]
         return HelpGroup.allCases.map { group in
             CommandGroup(name: group.rawValue, subcommands: all.flatMap { $0[group] ?? [] })

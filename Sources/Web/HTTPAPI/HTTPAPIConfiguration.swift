@@ -64,6 +64,8 @@ package struct HTTPAPIConfiguration: Sendable {
     package var basePath = ""
     /// The reverse proxies whose `X-Forwarded-For` and `X-Forwarded-Proto` count.
     package var trustedProxies: [Network] = []
+    /// Nil serves everybody, as far as the gate admits them.
+    package var localUsers: LocalUsers?
     /// Whether commands carry the `traceparent` of their requests.
     package var continuesTraces = false
     /// The Camunda version whose API is served; clients choose their features by it (`gatewayVersion`).

@@ -44,7 +44,10 @@ struct BackupFolder: Sendable {
             guard let content = key.open(bytes, context: Self.manifestName) else { throw BackupFiles.changed(location) }
             bytes = content
         } else if let id {
-            let advice = keys.isEmpty ? "Give --backup-key-file" : "The key file lacks that key. Add it on a new line"
+            let advice =
+                keys.isEmpty
+                ? "Give --backup-key-file, or the recovery kit with --kit"
+                : "The key file lacks that key. Add it on a new line, or use the newest recovery kit"
             throw Locked(description: "'\(location)' is encrypted with key \(id). \(advice)")
         }
         manifest = try Self.decode(location) { try BackupManifest(decoding: bytes) }

@@ -3,13 +3,23 @@ import FileStores
 import Glibc
 import Identifiers
 
+/// Which unencrypted backups may be restored by somebody who has keys. Whoever can write to the storage could have made
+/// them.
+package enum PlainBackups: Sendable {
+    case refused
+    /// One whose own folder is given.
+    case ifNamed
+    /// Also those from before the first encrypted one.
+    case ifEarlier
+}
+
 /// The backups at one location, and the keys that open them. All calls block.
 struct BackupRepository: Sendable {
     typealias Listing = (sound: [BackupFolder], faults: [(name: String, error: any Error)])
 
     let storage: any BackupStorage
     /// The first encrypts new backups.
-    let keys: [BackupKey]
+    private(set) var keys: [BackupKey]
     private let location: String
     /// If the location is that of one backup, its name.
     private let only: String?
@@ -34,6 +44,12 @@ struct BackupRepository: Sendable {
         } else {
             storage = FolderStorage(root: root, data: data)
         }
+    }
+
+    func with(keys: [BackupKey]) -> BackupRepository {
+        var other = self
+        other.keys = keys
+        return other
     }
 
     /// The last name in a path, and what stands before it.
@@ -70,7 +86,7 @@ struct BackupRepository: Sendable {
 
     /// The backup to restore. Never guesses: the operator has to name one if some are damaged, of other clusters, or
     /// newer and renamed.
-    func choose(until: WallTime?) throws -> BackupFolder {
+    func choose(until: WallTime?, plain: PlainBackups = .refused) throws -> BackupFolder {
         let (backups, faults) = try all()
         let limit = until ?? .max
         let advice = "name the folder of one backup (see 'thalweg backup list \(location)')"
@@ -106,11 +122,12 @@ struct BackupRepository: Sendable {
                     + "Give an earlier or later time, or \(advice)"
             )
         }
-        // Anybody who can write to the storage could have made it.
-        guard keys.isEmpty || backup.files.key != nil else {
+        let isEarlier = !backups.contains { $0.files.key != nil && $0.manifest.time < backup.manifest.time }
+        let isTrusted = plain != .refused && only != nil || plain == .ifEarlier && isEarlier
+        guard keys.isEmpty || backup.files.key != nil || isTrusted else {
             throw NodeFailure(
                 "'\(backup.path)' is not encrypted, so nothing proves where it came from. If you trust it, name its "
-                    + "folder and leave out --backup-key-file"
+                    + (plain == .refused ? "folder and leave out --backup-key-file" : "folder")
             )
         }
         return backup

@@ -9,36 +9,6 @@ import StateMachine
 import StateStore
 import Synchronization
 
-/// Where and how often a node takes backups.
-package struct BackupSettings: Sendable {
-    /// `s3://BUCKET/PREFIX`, or a folder. That must exist: a backup disk that is not mounted should not go unnoticed.
-    package var directory: String
-    /// Nil for backups on request only.
-    package var interval: Duration?
-    /// How often the log is archived between backups; nil for never.
-    package var logInterval: Duration?
-    /// How far back a restore must be able to go.
-    package var retention: Duration
-    package var bytesPerSecond: Int
-    /// The first encrypts new backups.
-    package var keys: [BackupKey] = []
-    /// Nil for never.
-    package var verification: VerificationSettings?
-    /// The arguments of `serve`, which each backup records without secrets.
-    package var serveArguments: [String] = []
-    /// The options of `serve` that name files or folders.
-    package var pathOptions: @Sendable () -> Set<String> = { [] }
-
-    package init(directory: String, retention: Duration, bytesPerSecond: Int) {
-        self.directory = directory
-        self.retention = retention
-        self.bytesPerSecond = bytesPerSecond
-    }
-
-    /// Throws if the location is malformed, or lacks credentials. Does not touch it.
-    package func check() throws { _ = try BackupRepository(directory, keys: keys) }
-}
-
 /// Takes a node's backups, archives the log between them and deletes those that have expired.
 final class BackupService: Sendable {
     private struct State {
@@ -67,12 +37,13 @@ final class BackupService: Sendable {
 
     private let settings: BackupSettings
     private let access: ReplicaAccess
-    private let repository: BackupRepository
+    private let location: BackupRepository
     private let verifier: BackupVerifier?
     /// For temporary files that are not encrypted, and so must stay with the node's own.
     private let work: String
     private let state: Mutex<State>
 
+    private var repository: BackupRepository { location.with(keys: settings.keys) }
     private var now: WallTime { access.base.clock.agreedDate }
     private var logger: Logger { access.base.logger }
 
@@ -80,6 +51,7 @@ final class BackupService: Sendable {
     var status: BackupStatus {
         let state = state.withLock { $0 }
         var status = state.status
+        status.keyID = settings.keys.first?.id
         status.archiveFailure = state.outage.map { "Retrying: \($0)" } ?? status.archiveFailure
         // The first backup may take hours, and has no archive until then.
         if let interval = settings.logInterval, !status.backups.isEmpty || status.failure != nil {
@@ -94,10 +66,11 @@ final class BackupService: Sendable {
     init(_ settings: BackupSettings, access: ReplicaAccess) throws {
         let repository = try BackupRepository(settings.directory, keys: settings.keys, writingFor: access.base.folder)
         let work = "\(access.base.folder.path)/backup-work"
-        (self.settings, self.access, self.repository, self.work) = (settings, access, repository, work)
-        verifier = settings.verification.map { BackupVerifier($0, of: repository, work: work, base: access.base) }
-        var status = BackupStatus(directory: settings.directory, interval: settings.interval)
-        status.keyID = settings.keys.first?.id
+        (self.settings, self.access, location, self.work) = (settings, access, repository, work)
+        verifier = settings.verification.map {
+            BackupVerifier($0, of: repository, keyFile: settings.keyFile, work: work, base: access.base)
+        }
+        let status = BackupStatus(directory: settings.directory, interval: settings.interval)
         let (interval, retention) = (settings.interval?.milliseconds, settings.retention.milliseconds)
         state = Mutex(State(status: status, schedule: BackupSchedule(interval: interval, retention: retention)))
     }
@@ -158,7 +131,12 @@ final class BackupService: Sendable {
     private func takeBackups() async {
         try? await offload { try FileManager.default.removeItem(atPath: self.work) }
         var nextSurvey = ContinuousClock.now
+        var keyID = settings.keys.first?.id
         repeat {
+            if exchange(&keyID, with: settings.keys.first?.id) != keyID {
+                state.withLock { $0.current = nil }
+                nextSurvey = .now
+            }
             if .now >= nextSurvey {
                 do {
                     _ = try await offload { try self.survey() }
@@ -198,8 +176,9 @@ final class BackupService: Sendable {
     }
 
     private func takeBackup() async throws -> String {
+        let repository = repository
         let storage = repository.storage
-        let isInPieces = !storage.isLocal || !settings.keys.isEmpty
+        let isInPieces = !storage.isLocal || !repository.keys.isEmpty
         let staging = "\(work)/staging"
         let (earlier, folder) = try await offload { [self] in
             let earlier = try prune(sparesShared: true).last
@@ -215,7 +194,7 @@ final class BackupService: Sendable {
             folder: folder,
             pace: pace,
             isExtended: settings.logInterval != nil,
-            options: RecordedOptions(ofThisProcess: settings.serveArguments, pathOptions: settings.pathOptions()),
+            options: settings.recordedOptions,
             destination: isInPieces ? repository : nil,
             earlier: earlier
         )
@@ -258,7 +237,7 @@ final class BackupService: Sendable {
         let (all, key) = (backups.map(item), settings.keys.first?.id)
         let current = backups.filter { $0.files.key?.id == key }.map(item)
         state.withLock { state in
-            // The server was restarted with another key.
+            // The server was restarted with another key, or has got its first.
             if state.current == nil, current.last != all.last { state.schedule.archiveBroke() }
             if state.status.backups.isEmpty, !all.isEmpty { state.lastArchived = .now }
             (state.status.backups, state.current) = (all, current)

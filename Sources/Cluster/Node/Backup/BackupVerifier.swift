@@ -11,7 +11,7 @@ package struct VerificationSettings: Sendable {
     var interval: Duration
     /// Where the trial restore goes; nil for the data folder.
     var scratch: String?
-    /// `backup verify`, without the backup and the scratch folder. It must end when its input does.
+    /// `backup verify`, without the key, the backup and the scratch folder. It must end when its input does.
     var command: [String]
 
     package init(interval: Duration, scratch: String?, command: [String]) {
@@ -35,8 +35,7 @@ final class BackupVerifier: Sendable {
     private let settings: VerificationSettings
     private let base: NodeBase
     private let root: String
-    /// A success counts only for the same location and key.
-    private let scope: String
+    private let keyFile: BackupKeyFile
     private let scratch: String
     private let signal = StopSignal()
     private let state = Mutex(State())
@@ -44,9 +43,18 @@ final class BackupVerifier: Sendable {
     var success: BackupStatus.Verification? { state.withLock { $0.success } }
     var failure: String? { state.withLock { $0.failure?.reason } }
 
-    init(_ settings: VerificationSettings, of repository: BackupRepository, work: String, base: NodeBase) {
+    /// A success counts only for the same location and key.
+    private var scope: String { "\(root) \(keyFile.keys.first?.id ?? "")" }
+
+    init(
+        _ settings: VerificationSettings,
+        of repository: BackupRepository,
+        keyFile: BackupKeyFile,
+        work: String,
+        base: NodeBase
+    ) {
         (self.settings, self.base, root) = (settings, base, repository.storage.root)
-        scope = "\(repository.storage.root) \(repository.keys.first?.id ?? "")"
+        self.keyFile = keyFile
         scratch = "\(settings.scratch ?? work)/verifying-\(String(base.folder.identity.directoryID, radix: 16))"
     }
 
@@ -106,7 +114,7 @@ final class BackupVerifier: Sendable {
             throw NodeFailure("A trial restore needs \(backup.byteCount >> 20) MiB in '\(scratch)'. \(advice)")
         }
         let (output, errors, start) = ("\(scratch)/output", "\(scratch)/errors", ContinuousClock.now)
-        let command = settings.command + ["--json", "--scratch", scratch, root + backup.name]
+        let command = settings.command + keyFile.arguments + ["--json", "--scratch", scratch, root + backup.name]
         let child = try ChildProcess(command, input: .pipe, output: .file(output), errors: errors)
         defer { child.kill() }
         while child.isRunning {

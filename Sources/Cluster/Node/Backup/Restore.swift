@@ -36,10 +36,15 @@ package enum Restore {
     }
 
     /// A file of the backup that `run` would choose, if it has that, and the id of the backup's cluster.
-    package static func file(_ name: String, limit: Int, from path: String, keys: [BackupKey], until: Int64?) throws
-        -> (clusterID: String, content: [UInt8]?)
-    {
-        let backup = try BackupRepository(path, keys: keys).choose(until: until.map { WallTime($0) })
+    package static func file(
+        _ name: String,
+        limit: Int,
+        from path: String,
+        keys: [BackupKey],
+        plain: PlainBackups,
+        until: Int64?
+    ) throws -> (clusterID: String, content: [UInt8]?) {
+        let backup = try BackupRepository(path, keys: keys).choose(until: until.map { WallTime($0) }, plain: plain)
         return (backup.manifest.clusterID, try backup.files.read(name, limit: limit))
     }
 
@@ -47,6 +52,7 @@ package enum Restore {
     package static func verify(
         _ path: String,
         keys: [BackupKey],
+        plain: PlainBackups = .refused,
         scratch: String,
         with installation: Installation,
         progress: @escaping Progress
@@ -54,7 +60,7 @@ package enum Restore {
         let data = "\(scratch)/thalweg-verify-\(String(UInt64.random(in: 0 ... .max), radix: 36))"
         defer { try? FileManager.default.removeItem(atPath: data) }
         let repository = try BackupRepository(path, keys: keys)
-        let backup = try repository.choose(until: nil)
+        let backup = try repository.choose(until: nil, plain: plain)
         let target = try RestoreTarget(path: data, installation)
         let restored = try RollForward(
             backup,
@@ -78,7 +84,7 @@ package enum Restore {
     ///
     /// - Parameters:
     ///   - path: one backup, or a folder of backups.
-    ///   - keys: with any, only an encrypted backup is accepted.
+    ///   - keys: with any, an unencrypted backup is accepted only as `plain` says.
     ///   - allowsLostObjects: whether an encrypted backup may have missing or changed objects, as a plain one may.
     ///   - isTrial: whether the server stays held until an operator lifts that.
     ///   - until: milliseconds since 1970; nil for everything that was archived.
@@ -87,6 +93,7 @@ package enum Restore {
     package static func run(
         from path: String,
         keys: [BackupKey] = [],
+        plain: PlainBackups = .refused,
         allowsLostObjects: Bool = false,
         isTrial: Bool = false,
         until: Int64?,
@@ -98,9 +105,10 @@ package enum Restore {
     ) throws -> [UInt8] {
         let until = until.map { WallTime($0) }
         let repository = try BackupRepository(path, keys: keys)
-        let backup = try repository.choose(until: until)
+        let backup = try repository.choose(until: until, plain: plain)
+        let isEncrypted = backup.files.key != nil
         do {
-            if !keys.isEmpty { _ = try backup.options() }
+            if isEncrypted { _ = try backup.options() }
         } catch let damage as BackupDamage {
             throw NodeFailure("\(damage). Delete it to restore without the server's options")
         }
@@ -108,7 +116,7 @@ package enum Restore {
         let target = try RestoreTarget(path: data, installation)
         defer { target.discard() }
         let hold = try RestoreHold(of: backup, in: repository, isTrial: isTrial)
-        let others = (try? repository.all().sound.filter { keys.isEmpty || $0.files.key != nil }) ?? [backup]
+        let others = (try? repository.all().sound.filter { !isEncrypted || $0.files.key != nil }) ?? [backup]
         let effects = LostEffects(after: backup, backups: others, installation)
         if let until { effects.countAhead(after: until) }
         defer { effects.stop() }
@@ -120,7 +128,7 @@ package enum Restore {
             with: installation,
             progress: progress
         )
-        if !keys.isEmpty, !allowsLostObjects, let first = restored.lostObjects.first(where: { !$0.isExpected })?.name {
+        if isEncrypted, !allowsLostObjects, let first = restored.lostObjects.first(where: { !$0.isExpected })?.name {
             throw NodeFailure(
                 "The content of some objects in '\(backup.path)' is missing, damaged or replaced "
                     + "(\(restored.lostObjects.count), the first is \(first)). Use another backup, or add "

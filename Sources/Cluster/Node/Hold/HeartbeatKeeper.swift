@@ -10,10 +10,12 @@ final class HeartbeatKeeper: Sendable {
     private let heartbeats: HeartbeatFolder
     private let author: HeartbeatFolder.Author
     private let interval: Duration
-    private let keys: [BackupKey]
+    private let keyFile: BackupKeyFile
     private let base: NodeBase
     private let stopping = StopSignal()
     private let ended = StopSignal()
+
+    private var keys: [BackupKey] { keyFile.keys }
 
     init(_ settings: BackupSettings, _ base: NodeBase) throws {
         let identity = base.folder.identity
@@ -22,7 +24,7 @@ final class HeartbeatKeeper: Sendable {
         // Requests to a bucket cost money.
         let longest = Duration.seconds(heartbeats.isBucket ? 5 : 2)
         interval = min(longest, settings.logInterval ?? longest)
-        keys = settings.keys
+        keyFile = settings.keyFile
         self.base = base
     }
 

@@ -3,6 +3,7 @@ import CommandLineClient
 import CommandParsing
 import Foundation
 import Node
+import SetupKeys
 
 struct BackupCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
@@ -26,12 +27,25 @@ struct ReportOptions: ParsableArguments {
     var output: RecoveryOutput { RecoveryOutput(isJSON: isJSON) }
 }
 
-/// The option of the commands that read backups.
+/// The options of the commands that read backups.
 struct KeyOptions: ParsableArguments {
     @Option(help: ArgumentHelp("The keys of encrypted backups, one a line.", valueName: "file"), completion: .file())
     var backupKeyFile: String?
 
-    func keys() throws -> [BackupKey] { try backupKeyFile.map(BackupKey.all(in:)) ?? [] }
+    @Option(help: ArgumentHelp("The recovery kit, which has those keys.", valueName: "file"), completion: .file())
+    var kit: String?
+
+    func keys() throws -> [BackupKey] {
+        try (backupKeyFile.map(BackupKey.all(in:)) ?? []) + BackupKey.all(lines: readKit()?.backupKeys ?? [])
+    }
+
+    func plain() throws -> PlainBackups {
+        try readKit()?.plainBackups ?? .refused
+    }
+
+    private func readKit() throws -> ClusterKeys? {
+        try kit.map { try ClusterKeys(kit: FileContents.read($0, limit: 1 << 20), from: "'\($0)'") }
+    }
 }
 
 struct BackupListCommand: AsyncParsableCommand {
@@ -95,6 +109,7 @@ struct BackupVerifyCommand: AsyncParsableCommand {
                 Restore.verify(
                     folder,
                     keys: key.keys(),
+                    plain: key.plain(),
                     scratch: scratch,
                     with: ServerProduct.current.installation(),
                     progress: $0.progress

@@ -121,6 +121,7 @@ struct RestoreCommand: AsyncParsableCommand {
                 Restore.run(
                     from: from,
                     keys: key.keys(),
+                    plain: key.plain(),
                     allowsLostObjects: allowLostObjects,
                     isTrial: trial,
                     until: until,

@@ -5,8 +5,6 @@ import JSON
 
 /// How a client finds the other nodes (`docs/internals/networking.md`).
 enum AddressRoutes {
-    private static let proxyHeaders = ["X-Forwarded-For", "X-Forwarded-Proto", "X-Forwarded-Host", "Forwarded", "Via"]
-
     static let routes: [Route] = [
         Route(
             .GET,
@@ -36,7 +34,7 @@ enum AddressRoutes {
     @Sendable
     private static func addresses(_ call: Call) async throws -> Response {
         let status = await call.backend.status.clusterStatus()
-        let isProxied = !call.basePath.isEmpty || Self.proxyHeaders.contains { call.request.header($0) != nil }
+        let isProxied = !call.basePath.isEmpty || call.isForwarded
         let members = isProxied ? [] : await call.backend.administration.members().filter { !$0.address.isEmpty }
         let urls = await call.services[ClientDirectory.self]?.urls(of: members) ?? [:]
         return .object { writer in

@@ -9,9 +9,8 @@ final class GRPCCall {
     }
 
     /// The metadata that routes read.
-    private static let passedHeaders = [
-        "authorization", "idempotency-key", "traceparent", "user-agent", "x-forwarded-for",
-    ]
+    private static let passedHeaders =
+        ["authorization", "idempotency-key", "traceparent", "user-agent"] + Call.proxyHeaders
 
     let stream: ProtocolStream
     let writer: ResponseWriter

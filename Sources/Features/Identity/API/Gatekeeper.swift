@@ -16,8 +16,10 @@ package final class Gatekeeper: Gate {
         package var hasTenants = false
         /// Whether a node that is cut off from the majority refuses requests, or goes on with what it last knew.
         package var isStrict = false
-        /// The token that creating the first administrator requires; nil where only this machine can reach the server.
+        /// The token that creating the first administrator requires.
         package var setupToken: String?
+        /// Whether root and the server's user need no such token. Not behind a proxy, which may run as one of them.
+        package var trustsOwners = false
         package var provider: IdentityProvider?
         var signOn: SingleSignOn?
         var directory: DirectoryLogin?

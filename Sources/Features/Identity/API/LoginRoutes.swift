@@ -105,7 +105,9 @@ enum LoginRoutes {
         guard try await !call.identityRegistry().isSetUp else {
             throw Problem.forbidden("This cluster already has an administrator. Log in as that user to create others")
         }
-        if let token = call.gatekeeper?.settings.setupToken {
+        if let settings = call.gatekeeper?.settings, let token = settings.setupToken,
+            !(settings.trustsOwners && LocalUsers.owners.hasMade(call))
+        {
             let shown = Request.credentials(in: call.request.header("Authorization") ?? "").value
             guard SecretHash.areEqual(shown, token) else {
                 throw Problem.forbidden(

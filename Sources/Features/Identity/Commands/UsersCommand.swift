@@ -18,8 +18,8 @@ struct AdminCommand: AsyncParsableCommand {
             commandName: "init",
             abstract: "Create the first administrator; this works once.",
             discussion: """
-                \(PasswordPrompt.explanation) A server that listens on a public address requires the setup token, \
-                which it writes to the file setup-token in its data folder.
+                \(PasswordPrompt.explanation) It needs the token in the file setup-token of the data folder, \
+                unless root or the server's user asks a server that only this machine can reach.
 
                 Example:
                   thalweg admin init ada --setup-token-file /var/lib/thalweg/setup-token

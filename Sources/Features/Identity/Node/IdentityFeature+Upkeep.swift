@@ -7,9 +7,10 @@ package import Logs
 package import Node
 
 extension IdentityFeature {
-    /// Watches the directory, and resets passwords for the node's machine, until the task is cancelled.
+    /// Watches the directory, and acts for the node's machine and its runner, until the task is cancelled.
     package static func keepLogins(of node: ThalwegNode, gate: Gatekeeper?, logger: Logger) async {
         async let resets: Void = PasswordResets(node: node, logger: logger).run()
+        if gate != nil { await RunnerEnrolment(node: node, logger: logger).run() }
         if let directory = gate?.settings.directory { await watch(directory, from: node, logger: logger) }
         await resets
     }

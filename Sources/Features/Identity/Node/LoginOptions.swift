@@ -131,13 +131,14 @@ package struct LoginOptions: ParsableArguments {
         let identities = node.services.required((any IdentityGateway).self)
         guard auth else {
             if identities.lastKnown.isSetUp {
-                logger.warning("this server has accounts, but was started without --auth: anyone can do anything")
+                logger.warning("this server has accounts, but was started without --auth: they count for nothing")
             }
             return nil
         }
         var settings = Gatekeeper.Settings()
         (settings.hasTenants, settings.isStrict, settings.userRate) = (multiTenancy, authStrict, userRateLimit)
-        settings.setupToken = isLocal ? nil : SecretHash.randomText(bytes: 32)
+        let token = SecretHash.randomText(bytes: 32)
+        (settings.setupToken, settings.trustsOwners) = (token, isLocal)
         settings.provider = provider(for: oidcAudience).map { IdentityProvider($0, logger: logger) }
         settings.signOn = try signOn(logger)
         settings.directory = directory.map { DirectoryLogin($0, logger: logger) }
@@ -145,11 +146,8 @@ package struct LoginOptions: ParsableArguments {
         let path = "\(node.folder.path)/\(Self.setupTokenFile)"
         unlink(path)
         guard !identities.lastKnown.isSetUp else { return gate }
-        var command = "thalweg admin init NAME"
-        if let token = settings.setupToken {
-            try node.folder.keep(secret: token, as: Self.setupTokenFile)
-            command += " --setup-token-file \(path)"
-        }
+        try node.folder.keep(secret: token, as: Self.setupTokenFile)
+        let command = "thalweg admin init NAME" + (isLocal ? "" : " --setup-token-file \(path)")
         logger.notice("no administrator exists; create one", metadata: ["command": "\(command)"])
         return gate
     }

@@ -37,6 +37,7 @@ package struct OptionLayers: Sendable {
     package var stored = StoredSettings()
     package var remembered = RememberedOptions()
     package var retentions = Retentions()
+    package var protections = Protections()
     /// Whether only the command line and the retentions count.
     package var isRescue = false
     /// Count before all layers, to check values that no node would use yet.

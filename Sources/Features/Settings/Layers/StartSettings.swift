@@ -18,6 +18,16 @@ package struct StartSettings: Sendable {
         layers.retentions = retentions ?? Retentions()
         if isOld { layers.forgetRetentions() }
         if !given.isRescue { layers.remembered = try RememberedOptions(folder: data) }
+        layers.protections = try Protections(folder: data)
+        if given.isRescue {
+            var usual = layers
+            usual.isRescue = false
+            usual.remembered = (try? RememberedOptions(folder: data)) ?? RememberedOptions()
+            // Settings that a restore has brought, or that release 0.5.0 ran with.
+            if try Protections.load(from: data) == nil {
+                layers.protections = layers.protections.adding(Protections(usual.words))
+            }
+        }
         // A damaged file `cluster` is reported when the node starts.
         let isJoiner = (try? ClusterSettings.load(folder: data))?.origin == .joiner
         self.layers = layers

@@ -34,6 +34,7 @@ final class LocalSettings: Sendable {
         var layers = host.start.layers
         let inForce = layers.values
         layers.retentions = layers.nextRetentions
+        layers.protections = layers.protections.adding(Protections(layers.words))
         state = Mutex(State(layers: layers, inForce: inForce, awaitsCopy: host.start.awaitsCopy))
         // A node must start on a full disk, because that is how it is freed.
         adopt(layers.stored)
@@ -118,7 +119,7 @@ final class LocalSettings: Sendable {
         changing.withLock { _ in
             var next = layers
             let before = next.stored
-            next.stored = settings()
+            next.change(to: settings())
             var problem: String?
             do {
                 let opened = next.stored == before ? nil : try check(next)
@@ -151,6 +152,7 @@ final class LocalSettings: Sendable {
         func keep<File: SettingsFile>(_ file: File) throws {
             if (try? File.load(from: node.folder.path)) != file { try file.save(in: node.folder.path) }
         }
+        try keep(layers.protections)
         try keep(layers.retentions)
         if withCopy { try keep(layers.stored) }
     }

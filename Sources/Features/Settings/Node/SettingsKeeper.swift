@@ -64,7 +64,7 @@ final class SettingsKeeper: Sendable {
         }
         guard let candidate = question.candidate, !local.awaitsCopy else { return answer }
         var layers = local.layers
-        layers.stored = candidate
+        layers.change(to: candidate)
         let names = question.site == nil || question.site == layers.site ? question.names ?? [] : []
         let values = layers.values
         let overridden = question.changed.filter { values[$0.name]?.entry != $0 }

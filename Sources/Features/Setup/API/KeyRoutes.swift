@@ -20,7 +20,7 @@ enum KeyRoutes {
             _ = try call.object(isRequired: false)
             let keeper = try call.keeper()
             try call.requireFullLogin()
-            return try .keys(await keeper.keys)
+            return try await .keys(keeper.kit())
         },
         Route(
             .POST,

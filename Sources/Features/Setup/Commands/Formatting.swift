@@ -140,6 +140,8 @@ struct Formatting {
         if kit != nil { keys.keyring = try keys.keyring.moved(to: clusterID) }
         keys.secretsKeys += serve.givenSecretsKeys
         keys.backupKeys += serve.givenBackupKeys
+        if keys.backupKeys.isEmpty { keys.backupKeys = [SecretHash.randomText(bytes: 32)] }
+        if kit == nil, singleID == nil { keys.keyring.isEncryptedFromStart = true }
         if keys.secretsKeys.isEmpty {
             keys.secretsKeys = [SecretHash.randomText(bytes: 32)]
             if singleID != nil, machine.units == nil {
@@ -159,7 +161,7 @@ struct Formatting {
         )
         try install(keys, node: 1)
         if let backups = options.restore {
-            try restore(backups, as: settings, keys: BackupKey.all(lines: keys.backupKeys))
+            try restore(backups, as: settings, keys: keys)
         } else if singleID != nil {
             try await ClusterOpening.request(settings, folder: machine.data)
         } else {
@@ -168,13 +170,14 @@ struct Formatting {
         }
     }
 
-    private mutating func restore(_ backups: String, as settings: ClusterSettings, keys: [BackupKey]) throws {
+    private mutating func restore(_ backups: String, as settings: ClusterSettings, keys: ClusterKeys) throws {
         setup.note("restoring from \(backups)")
         let showsProgress = Terminal.current().showsProgress
         defer { if showsProgress { Console.progress("\r\u{1B}[K") } }
         let report = try Restore.run(
             from: backups,
-            keys: keys,
+            keys: BackupKey.all(lines: keys.backupKeys),
+            plain: keys.plainBackups,
             isTrial: options.trial,
             until: options.restoreTime,
             into: machine.data,

@@ -1,5 +1,6 @@
 import CommandLineClient
 import Gateway
+import Identity
 import JSON
 import Node
 import ProcessKit
@@ -8,11 +9,6 @@ import SetupKeys
 
 /// What the first node needs once it runs: an administrator, a context, settings, runners, a token and a kit.
 struct Founding {
-    private static let runnerGrants: KeyValuePairs<String, [String]> = [
-        "SECRET": ["REVEAL"], "DOCUMENT": ["CREATE", "READ", "DELETE"], "MESSAGE": ["CREATE"],
-        "PROCESS_DEFINITION": ["CREATE_PROCESS_INSTANCE"],
-    ]
-
     let setup: Setup
     let server: LocalServer
     let connection: ServerConnection
@@ -161,7 +157,7 @@ struct Founding {
             // It counts once multi-tenancy is on.
             APIRequest(.put, "tenants", "<default>", "users", name, about: subject),
         ]
-        for (type, permissions) in Self.runnerGrants {
+        for (type, permissions) in RunnerAccount.grants {
             var body = JSONFields(texts: [
                 "ownerType": "USER", "ownerId": name, "resourceType": type, "resourceId": "*",
             ])

@@ -58,6 +58,7 @@ struct KitCheck {
             limit: KeysInUse.byteLimit,
             from: backups,
             keys: BackupKey.all(lines: kit.backupKeys),
+            plain: kit.plainBackups,
             until: until
         )
         guard let bytes else { return (clusterID, nil) }

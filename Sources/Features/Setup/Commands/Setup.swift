@@ -84,6 +84,8 @@ struct Setup {
         report.isStandby = options.standby
         report.isAdopted = options.ca != nil
         report.needsRestart = machine.units == nil && machine.isInUse && hasChanged
+        // The cluster gives the runner its token.
+        if !report.isAdopted { unlink(RunnerAccount.tokenFile(beside: machine.data)) }
         try machine.units?.startNode(isRestart: hasChanged || serve.isFirst)
         unlink(machine.attemptFile)
         if login != nil, report.isAdopted, report.needsRestart {

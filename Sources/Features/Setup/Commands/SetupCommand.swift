@@ -19,9 +19,10 @@ struct SetupCommand: AsyncParsableCommand {
         commandName: "setup",
         abstract: "Make this machine a node of a secured cluster.",
         discussion: """
-            Sets up TLS, logins, the secrets key, the systemd units and a context. With --admin it founds the cluster, \
-            keeping the data of a single server that is already here, and prints a token for two more machines. It \
-            asks for the administrator's password, or reads THALWEG_PASSWORD. Repeat the command if it was interrupted.
+            Sets up TLS, logins, the keys for secrets and backups, the systemd units and a context. With --admin it \
+            founds the cluster, keeping the data of a single server that is already here, and prints a token for two \
+            more machines. It asks for the administrator's password, or reads THALWEG_PASSWORD. Repeat the command \
+            if it was interrupted.
 
             Examples:
               thalweg cluster setup --address node1.example.com --admin ada

@@ -1,6 +1,7 @@
 import Encryption
 import Foundation
 import Identity
+package import Node
 package import SettingLayers
 
 /// All that a machine needs beside the data: the content of a recovery kit, and what a joining node receives.
@@ -35,11 +36,13 @@ package struct ClusterKeys: Codable, Sendable {
         switch kind {
         case .authority: [keyring.authorityID]
         case .secrets: secretsKeys.map { shortDigest("secrets \($0)") }
-        case .backups: backupKeys.map { shortDigest("backups \($0)") }
+        case .backups: backupKeys.map(Keyring.id(ofBackupKey:))
         }
     }
 
     package var ids: [String] { Kind.allCases.flatMap(ids(of:)) }
+
+    package var plainBackups: PlainBackups { keyring.isEncryptedFromStart == true ? .ifNamed : .ifEarlier }
 
     /// The keys of a file, one on each line.
     package static func lines(ofKeyFile path: String) throws -> [String] {

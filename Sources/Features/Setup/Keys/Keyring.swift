@@ -33,6 +33,10 @@ package struct Keyring: Hashable, Codable, Sendable {
     /// How long a node's certificate is valid.
     package let certificateSeconds: Int64
     package private(set) var kit: KitRecord?
+    /// Made for a cluster that had no backup key, and sorted. No node uses one before a kit has it.
+    package private(set) var offeredBackupKeys: [String]?
+    /// Whether the cluster had a backup key before it had data.
+    package var isEncryptedFromStart: Bool?
 
     package init(clusterID: ClusterIdentifier, certificateSeconds: Int64, now: Int64) throws {
         authorities = [try Self.newAuthority(clusterID, now: now)]
@@ -54,7 +58,24 @@ package struct Keyring: Hashable, Codable, Sendable {
     package var certificates: String { authorities.map(\.certificate).joined() }
     var authorityID: String { shortDigest(certificates + signer.certificate) }
     /// Equal for equal keyrings, and no secret.
-    package var version: String { "\(generation) \(authorityID) \(kit?.time ?? 0)" }
+    package var version: String {
+        "\(generation) \(authorityID) \(kit?.time ?? 0)"
+            + (offeredBackupKeys.map { " " + shortDigest($0.joined()) } ?? "")
+    }
+
+    /// The offered keys that the newest kit holds.
+    package var securedBackupKeys: [String] {
+        (offeredBackupKeys ?? []).filter { kit?.keyIDs.contains(Self.id(ofBackupKey: $0)) == true }
+    }
+
+    static func id(ofBackupKey line: String) -> String { shortDigest("backups \(line)") }
+
+    package func offering(backupKeys: [String]) -> Keyring {
+        var next = self
+        let all = Set((offeredBackupKeys ?? []) + backupKeys).sorted()
+        next.offeredBackupKeys = all.isEmpty ? nil : all
+        return next
+    }
 
     /// Throws unless it is consistent. Call it on what was read or received.
     @discardableResult
@@ -92,11 +113,11 @@ package struct Keyring: Hashable, Codable, Sendable {
         return next
     }
 
-    /// The later step and the newer kit. The order of merging does not matter, so all nodes come to agree.
+    /// The later step, the newer kit and all offered keys. The order of merging does not matter, so all nodes come to agree.
     package func merged(with other: Keyring) -> Keyring {
         var result = (other.generation, other.authorityID) > (generation, authorityID) ? other : self
         result.kit = (other.kit?.time ?? 0) > (kit?.time ?? 0) ? other.kit : kit
-        return result
+        return result.offering(backupKeys: (offeredBackupKeys ?? []) + (other.offeredBackupKeys ?? []))
     }
 
     /// The keyring of a cluster that is restored from this one's.
@@ -104,7 +125,7 @@ package struct Keyring: Hashable, Codable, Sendable {
         var next = self
         next.authorities = try authorities.map { try $0.moved(to: clusterID) }
         next.founder = try origin()
-        next.kit = nil
+        (next.kit, next.offeredBackupKeys) = (nil, nil)
         return next
     }
 }

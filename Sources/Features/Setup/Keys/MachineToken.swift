@@ -1,6 +1,8 @@
+import Identity
+
 /// The names of the tokens that set-up leaves on a machine, by which a removal finds them.
 package enum MachineToken {
-    private static let runnerPrefix = "runner of node "
+    private static let runnerPrefix = RunnerAccount.tokenNamePrefix
     private static let contextPrefix = "set-up of node "
     /// Release 0.4.0 gave the first machine's tokens this name, with its host.
     private static let hostPrefix = "set-up of "

@@ -10,7 +10,9 @@ extension Module {
         records: [InvitationRecord.self, AdmissionRecord.self],
         events: [InvitationAdded.self, InvitationRemoved.self, AdmissionAdded.self],
         commands: [Invite.self, AdmitNode.self, ListInvitations.self, WithdrawInvitation.self],
-        answers: [Admitted.self, OpenInvitations.self]
+        answers: [Admitted.self, OpenInvitations.self],
+        // The keyring's offered backup keys.
+        featureLevel: 6
     )
 }
 

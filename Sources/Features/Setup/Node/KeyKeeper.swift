@@ -1,5 +1,6 @@
 import Alarms
 import AlarmsFeature
+import Authentication
 import ClusterCertificates
 import ClusterTransport
 import FeatureKit
@@ -10,7 +11,9 @@ import Identifiers
 import Logs
 import Node
 import Records
+import SettingLayers
 import SetupKeys
+import StateMachine
 
 /// Renews the node's certificate, keeps its keyring the same as the other members', and notices a stale recovery kit.
 actor KeyKeeper: NodeService {
@@ -22,6 +25,8 @@ actor KeyKeeper: NodeService {
     nonisolated let hasOtherCertificate: Bool
     nonisolated let node: NodeContext
     private let folder: KeyFolder
+    /// Whether the operator has turned the encryption of backups off.
+    private let declinesBackupKey: Bool
     /// The keyring, and the other keys as the node has loaded them.
     private(set) var keys: ClusterKeys
     private var health: (any HealthGateway)?
@@ -38,11 +43,23 @@ actor KeyKeeper: NodeService {
         var keys = ClusterKeys(keyring: keyring, secretsKeys: secrets)
         // A node that takes no backups still passes their key on.
         keys.backupKeys = try folder.keys(in: files?.backups ?? folder.backupKeyFile)
+        declinesBackupKey = try files?.backups == nil && Protections(folder: node.folder.path).declinesBackupKey
+        // Before the first backup. A node that is only opened for a recovery changes nothing.
+        if let files, files.backups == nil, !declinesBackupKey { try Self.encrypt(with: &keys, in: folder, on: node) }
         self.settings = settings
         self.hasOtherCertificate = files?.clients.map(resolved) != resolved(folder.certificateFile)
         self.node = node
         self.folder = folder
         self.keys = keys
+    }
+
+    /// Takes the key folder's backup keys into use, which are first those that the keyring has got into a kit.
+    private static func encrypt(with keys: inout ClusterKeys, in folder: KeyFolder, on node: NodeContext) throws {
+        let lines = keys.backupKeys.isEmpty ? keys.keyring.securedBackupKeys : keys.backupKeys
+        guard !lines.isEmpty else { return }
+        if keys.backupKeys.isEmpty { try folder.save(keys: lines, to: folder.backupKeyFile) }
+        try node.configuration.backups?.keyFile.load(folder.backupKeyFile)
+        keys.backupKeys = lines
     }
 
     func begin(health: (any HealthGateway)?, reload: @escaping @Sendable () -> Bool) {
@@ -85,8 +102,9 @@ actor KeyKeeper: NodeService {
         if keyring != keys.keyring {
             try folder.save(keyring)
             keys.keyring = keyring
-            if keyring.kit != nil { checkKit() }
         }
+        if keys.backupKeys.isEmpty, !declinesBackupKey { try Self.encrypt(with: &keys, in: folder, on: node) }
+        if keyring.kit != nil { checkKit() }
         // A failure may leave some files changed.
         let wasLoaded = !exchange(&needsReload, with: true)
         let hasChanged = try folder.update(by: keyring, node: settings.nodeID, hosts: [], now: UTCTime.now())
@@ -166,6 +184,22 @@ actor KeyKeeper: NodeService {
 
     // MARK: The recovery kit
 
+    /// Whether the cluster is to get a backup key with its next kit. Nodes of release 0.5.0 would drop it.
+    private var needsBackupKey: Bool {
+        keys.backupKeys.isEmpty && !declinesBackupKey && node.groups.clusterLevel >= 6
+    }
+
+    /// The content of a new kit.
+    func kit() async throws -> ClusterKeys {
+        if needsBackupKey, keys.keyring.offeredBackupKeys == nil {
+            try adopt(keys.keyring.offering(backupKeys: [SecretHash.randomText(bytes: 32)]))
+            _ = await offer(keys.keyring, to: peers)
+        }
+        var kit = keys
+        kit.backupKeys += (keys.keyring.offeredBackupKeys ?? []).filter { !keys.backupKeys.contains($0) }
+        return kit
+    }
+
     /// Members that are away learn of it when they return.
     func noteKit(_ keyIDs: [String]) async throws {
         try adopt(keys.keyring.noting(kit: keyIDs, at: NodeClock.wall.rawValue))
@@ -180,13 +214,17 @@ actor KeyKeeper: NodeService {
     var isKitCurrent: Bool { ClusterKeys.Kind.allCases.allSatisfy { kitHolds($0) } }
 
     private func kitHolds(_ kind: ClusterKeys.Kind) -> Bool {
-        keys.ids(of: kind).allSatisfy((keys.keyring.kit?.keyIDs ?? []).contains)
+        if kind == .backups, needsBackupKey { return false }
+        return keys.ids(of: kind).allSatisfy((keys.keyring.kit?.keyIDs ?? []).contains)
     }
 
     private func checkKit() {
         for kind in ClusterKeys.Kind.allCases {
             let name = kind == .authority ? "CA" : kind.rawValue.replacing("-", with: " ")
-            let summary = "The newest recovery kit lacks a \(name) that is in use."
+            let summary =
+                kind == .backups && needsBackupKey
+                ? "Backups are not encrypted until a new recovery kit, which will hold their key, has been written."
+                : "The newest recovery kit lacks a \(name) that is in use."
             let finding = AlarmKind.recoveryKitStale.finding(.warning, kind.rawValue, summary)
             health?.report(kitHolds(kind) ? nil : finding, by: finding.id)
         }

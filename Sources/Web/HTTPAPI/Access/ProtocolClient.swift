@@ -7,8 +7,9 @@ package struct ProtocolClient: Sendable {
     private let backend: Backend
     private let client: ClientPresence
 
-    package init(of backend: Backend, address: NetworkAddress?) {
-        let peer = Peer(address)
+    /// - Parameter local: the server's end of the connection.
+    package init(of backend: Backend, address: NetworkAddress?, at local: NetworkAddress? = nil) {
+        let peer = Peer(address, at: local)
         self.backend = backend
         self.client = ClientPresence(peer: peer, permit: ConnectionLimiter.separatePermit(for: peer.network))
     }

@@ -78,7 +78,7 @@ final class HTTPConnections: Sendable {
 
     /// Called on the stream's loop.
     func accept(_ stream: ByteStream) {
-        let peer = Peer(stream.remoteAddress)
+        let peer = Peer(stream.remoteAddress, at: stream.localAddress)
         let loop = stream.loop
         let bound = LoopBound(stream, on: loop)
         guard let permit = self.limiter.take(for: peer.network, cutOff: { loop.execute { bound.value.abort() } }) else {

@@ -86,6 +86,7 @@ package struct ProtocolStream: Sendable {
     /// - Returns: a call without a path or body, which has the caller if the server has a login.
     package func admit(_ headers: HeaderList) async throws -> Call {
         var call = Call(headers: headers, backend: self.backend, client: self.client)
+        try call.checkLocalUser()
         call.caller = try await self.backend.gate?.admit(call, to: .login)
         return call
     }

@@ -145,7 +145,11 @@ final class APIResponder: Sendable {
     /// Neither the call nor the route is copied: each holds a dozen references or more.
     private func response(to call: inout Call, at position: Int) async -> Response {
         do {
-            if self.table.routes[position].isRateLimited { try self.backend.checkRate(of: call.peer) }
+            // Health checks are open to everybody.
+            if self.table.routes[position].isRateLimited {
+                try call.checkLocalUser()
+                try self.backend.checkRate(of: call.peer)
+            }
             try call.request.checkHost(self.backend.configuration.hostNames)
             try call.request.checkOrigin()
             if let gate = self.backend.gate {

@@ -3,6 +3,13 @@ import OutboundHTTP
 
 /// What a request looked like before a reverse proxy forwarded it.
 extension Call {
+    /// The headers that proxies add, in lower case.
+    package static let proxyHeaders = [
+        "forwarded", "via", "x-forwarded-for", "x-forwarded-host", "x-forwarded-proto", "x-real-ip",
+    ]
+
+    package var isForwarded: Bool { Self.proxyHeaders.contains { self.request.headers.contains(name: $0) } }
+
     /// The client. Behind trusted proxies it is the last address in `X-Forwarded-For` that is not theirs: everything
     /// before that is what the client itself has claimed.
     package var peer: Peer {

@@ -13,6 +13,9 @@ package final class Peer: Sendable {
     private let wasAdmitted = Atomic(false)
     /// The reverse proxy whose connection this client uses.
     private let proxy: Peer?
+    private let ends: (remote: NetworkAddress, local: NetworkAddress)?
+    /// Nil until the kernel was asked.
+    private let knownUser = Mutex<UInt32??>(nil)
 
     /// Reads an entry of `X-Forwarded-For`. Some proxies add the port.
     convenience init?(forwarded text: Substring, over proxy: Peer) {
@@ -26,7 +29,9 @@ package final class Peer: Sendable {
         self.init(address, over: proxy)
     }
 
-    init(_ socketAddress: NetworkAddress?, over proxy: Peer? = nil) {
+    /// - Parameter local: the server's end of the connection.
+    init(_ socketAddress: NetworkAddress?, at local: NetworkAddress? = nil, over proxy: Peer? = nil) {
+        self.ends = socketAddress.flatMap { remote in local.map { (remote, $0) } }
         (self.proxy, self.proof) = (proxy, proxy?.proof ?? ConnectionProof())
         self.address = socketAddress?.ip ?? ""
         guard let socketAddress, socketAddress.isIPv6, !self.address.contains(".") else {
@@ -34,6 +39,16 @@ package final class Peer: Sendable {
             return
         }
         self.network = Base64.encode(Array(socketAddress.bytes.prefix(8)))
+    }
+
+    /// The user of this machine who has connected, if that is known.
+    var user: UInt32? {
+        self.knownUser.withLock { known in
+            if let known { return known }
+            let user = self.ends.flatMap { SocketOwner.user(at: $0.remote, connectedTo: $0.local) }
+            known = .some(user)
+            return user
+        }
     }
 
     /// Whether a request on this connection has had valid credentials.
