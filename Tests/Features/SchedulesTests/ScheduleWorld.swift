@@ -267,7 +267,10 @@ final class ScheduleWorld {
             #expect(Int64(own.count { $0.holdsPlace == true }) == held)
             #expect(Int64(letters.count { $0.scheduleKey == schedule.key }) == kept)
             let isStopped = progress.state == .paused || progress.obstacle != nil
-            #expect(isStopped || progress.queued == 0 || progress.running >= schedule.limits.running)
+            let behind = try state.rows(TurnRecord.self).scan(TurnRecord.ofKey, [.key(schedule.key)])
+                .count { $0.stage == .behind }
+            #expect(Int64(behind) == progress.behind ?? 0)
+            #expect(isStopped || progress.queued == behind || progress.running >= schedule.limits.running)
         }
     }
 

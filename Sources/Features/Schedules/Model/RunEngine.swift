@@ -141,8 +141,9 @@ extension Scheduler {
     package static func instanceFailed(_ instance: Key, in transaction: Transaction) throws {
         let runs = try transaction.state.rows(RunRecord.self).scan(RunRecord.ofInstance, [.key(instance)], limit: 1)
         guard let run = runs.first, let schedule = try LiveSchedule(run.scheduleKey, in: transaction),
-            schedule.progress.queued > 0, schedule.continuesAfterFailure
+            schedule.continuesAfterFailure
         else { return }
+        try schedule.endTurn(run.key)
         try schedule.save()
     }
 

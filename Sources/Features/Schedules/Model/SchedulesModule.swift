@@ -11,7 +11,7 @@ extension Module {
         records: [
             ScheduleRecord.self, CalendarRecord.self, RunRecord.self, DeliveryRecord.self, WatchRecord.self,
             WatchCursorRecord.self, RemoteRunRecord.self, ExpectationRecord.self, TriggerLetterRecord.self,
-            TenantRoomRecord.self,
+            TenantRoomRecord.self, TurnRecord.self,
         ],
         views: [.schedule, .calendar, .scheduleRun, .scheduleDeadLetter],
         events: [
@@ -22,6 +22,7 @@ extension Module {
             RunPlaceFreed.self, RunWarned.self,
             RunMessageExpired.self, TriggerLetterKept.self, TriggerLetterReplayed.self,
             TriggerLetterDiscarded.self, TenantRoomSaved.self, TenantRoomRemoved.self,
+            TurnSaved.self, TurnRemoved.self,
         ],
         commands: [
             SaveSchedule.self, DeleteSchedule.self, PauseSchedule.self, RunSchedule.self, BackfillSchedule.self,
@@ -142,7 +143,8 @@ package final class Scheduler: ExpiringRuntime {
         let isFlowing = row.source != nil && row.progress.obstacle == nil
         // An estimate. If it is due although its runs reach the limit, they hold no places.
         let held = row.progress.placesHeld ?? (row.progress.running < row.limits.running ? row.progress.running : 0)
-        let count = isFlowing ? min(Int(row.progress.queued), Int(row.limits.running - held), limit) : 1
+        let ready = row.progress.queued - (row.progress.behind ?? 0)
+        let count = isFlowing ? min(Int(ready), Int(row.limits.running - held), limit) : 1
         return Array(repeating: InternalCommand(AdvanceSchedule(key: row.key)), count: max(1, count))
     }
 

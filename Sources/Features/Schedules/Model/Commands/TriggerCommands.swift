@@ -199,7 +199,7 @@ package struct OfferFile: ScheduleCommand {
             verdict = FileVerdict(.done)
         } else if try schedule.takesEvent {
             if trigger?.collection != nil, path.hasPrefix("/") { return .content(FileVerdict(.collection)) }
-            try schedule.deliver(run, remembering: ScheduleDefinition(schedule.row.definition).memory, claim: claim)
+            try schedule.deliver(run, remembering: schedule.definition.memory, claim: claim, orderKey: fileName)
         }
         try schedule.save()
         return .content(verdict)

@@ -33,6 +33,8 @@ struct ScheduleDefinition {
     let limits: RunLimits
     /// Whether a run counts towards the limit only until its instance first waits. Not if the user has set the limit.
     let freesPlaces: Bool
+    /// Whether the user has chosen an overlap policy.
+    let setsOverlap: Bool
     /// What its runs publish, in place of starting an instance.
     let publication: Publication?
     let onFailure: FailurePolicy
@@ -68,6 +70,7 @@ struct ScheduleDefinition {
         jitter = try given.seconds("jitter", atMost: Zone.day) ?? 0
         limits = try RunLimits(given, losesNone: trigger != nil)
         freesPlaces = limits.running == RunLimits.usuallyRunning && given["maxRunning"] == nil
+        setsOverlap = given["overlap"] != nil
         publication = try Publication(given, for: trigger)
         onFailure = try given.word("onFailure") ?? FailurePolicy.hold
         summary = trigger?.source ?? "\(cause) \(given[cause]?.stringValue ?? "") \(timing?.zone ?? "")"

@@ -40,6 +40,12 @@ struct ScheduleProgress: Hashable, Sendable {
     var obstacle: String?
     /// True once it is deleted. It then takes no events, and stays until those that it has accepted have started.
     var isRemoved: Bool?
+    /// How many of its queued runs wait for another of their key; nil for none.
+    var behind: Int64?
+    /// The folder that a node watches for it.
+    var folder: String?
+    /// When that report lapses. Without a folder: when it counts as broken.
+    var folderDueAt: GroupTime?
 
     mutating func fields<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {
         try visitor.field("state", &state)
@@ -61,6 +67,9 @@ struct ScheduleProgress: Hashable, Sendable {
         try visitor.field("deadLetters", &deadLetters, since: 5)
         try visitor.field("obstacle", &obstacle, since: 5)
         try visitor.field("isRemoved", &isRemoved, since: 5)
+        try visitor.field("runsBehind", &behind, since: 6)
+        try visitor.field("folder", &folder, since: 6)
+        try visitor.field("folderDueAt", &folderDueAt, since: 6)
     }
 }
 

@@ -27,8 +27,8 @@ extension LiveSchedule {
     /// Keeps an event that does not get into the queue.
     ///
     /// - Returns: the key of its run.
-    func setAside(_ run: RunRecord, because reason: String) throws -> Key {
-        let queued = try enqueue(run)
+    func setAside(_ run: RunRecord, because reason: String, orderKey: String? = nil) throws -> Key {
+        let queued = try enqueue(run, orderKey: orderKey)
         try fail(queued, because: reason)
         return queued.key
     }
@@ -68,12 +68,14 @@ extension LiveSchedule {
         try transaction.emit(TriggerLetterReplayed(key: letter.key, time: now))
         progress.deadLetters.adjust(by: -1)
         progress.queued += 1
+        try retakeTurn(letter.key)
     }
 
     /// Afterwards its sender may repeat the event. A watcher may not, since it would bring the letter back at once.
     func discard(_ letter: TriggerLetterRecord) throws {
         try transaction.emit(TriggerLetterDiscarded(letter.key))
         progress.deadLetters.adjust(by: -1)
+        try endTurn(letter.key)
         guard let delivery = try state.rows(DeliveryRecord.self).get(letter.key) else { return }
         if delivery.claim != nil {
             try settleClaim(delivery, as: .failed)

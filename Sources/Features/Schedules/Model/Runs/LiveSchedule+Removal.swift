@@ -63,6 +63,7 @@ extension LiveSchedule {
             try forgetRemote(run)
             try transaction.emit(RunRemoved(run.key))
         }
+        try removeTurns()
         try removeWatch()
         try removeExpectation()
         try transaction.subscribe(schedule: row.key, name: row.name, tenantID: row.tenantID, to: nil)

@@ -50,8 +50,10 @@ extension LiveSchedule {
     /// - Parameter seconds: for how long.
     /// - Returns: the key of the run, unless it is skipped.
     @discardableResult
-    func deliver(_ run: RunRecord, remembering seconds: Int64, claim: String? = nil) throws -> Key? {
-        let key = try admit(run)
+    func deliver(_ run: RunRecord, remembering seconds: Int64, claim: String? = nil, orderKey: String? = nil) throws
+        -> Key?
+    {
+        let key = try admit(run, orderKey: orderKey)
         var delivery = DeliveryRecord(key: key ?? transaction.newKey(), scheduleKey: row.key, runID: run.runID)
         (delivery.claim, delivery.repeatsUntil) = (claim, now + seconds * 1_000)
         delivery.expiresAt = claim == nil ? delivery.repeatsUntil : now + DeliveryRecord.longestMemory * 1_000
@@ -62,13 +64,13 @@ extension LiveSchedule {
     /// For senders that cannot retry. An event that is neither queued nor kept is not remembered.
     ///
     /// - Parameter seconds: nil for an event that cannot be repeated.
-    func admit(_ run: RunRecord, remembering seconds: Int64?) throws {
+    func admit(_ run: RunRecord, remembering seconds: Int64?, orderKey: String?) throws {
         if try seconds != nil && isRepetition(run) {
             try noteRepetition(run)
         } else if let seconds, try hasRoom || keepsSurplus {
-            try deliver(run, remembering: seconds)
+            try deliver(run, remembering: seconds, orderKey: orderKey)
         } else {
-            try admit(run)
+            try admit(run, orderKey: orderKey)
         }
     }
 
@@ -139,10 +141,7 @@ extension LiveSchedule {
         // As for the engine, an id names a message together with its correlation key.
         let id = message.id.map { "\(message.correlationKey.utf8.count):\(message.correlationKey):\($0)" }
         let run = run(for: id ?? "message-\(message.key)", cause: .message, details: details.bytes, by: message.sentBy)
-        if id == nil {
-            try admit(run)
-        } else {
-            try admit(run, remembering: (try? ScheduleDefinition(row.definition))?.memory ?? Zone.day)
-        }
+        let memory = id == nil ? nil : (try? definition)?.memory ?? Zone.day
+        try admit(run, remembering: memory, orderKey: message.correlationKey)
     }
 }

@@ -85,6 +85,7 @@ final class LiveSchedule {
         row = changed
         row.progress = progress
         try transaction.emit(ScheduleSaved(row))
+        try passFailed(state.runs(RunRecord.running, of: row.key))
     }
 
     // MARK: Runs that come
@@ -128,21 +129,26 @@ final class LiveSchedule {
         let count = countsAll ? progress.running : progress.placesHeld ?? 0
         if count < limit { return true }
         guard limit > 0, progress.running < RunLimits.most, continuesAfterFailure else { return false }
-        let engine = try transaction.runtime(Scheduler.self).engine
         let failed = try state.runs(RunRecord.running, of: row.key).filter { run in
-            guard let instance = run.instanceKey, countsAll || run.holdsPlace == true else { return false }
-            return try remote(run)?.incidentAt != nil || engine.hasIncident(instance, in: state)
+            try (countsAll || run.holdsPlace == true) && hasIncident(run)
         }
         return count - Int64(failed.count) < limit
+    }
+
+    func hasIncident(_ run: RunRecord) throws -> Bool {
+        guard let instance = run.instanceKey else { return false }
+        let engine = try transaction.runtime(Scheduler.self).engine
+        return try remote(run)?.incidentAt != nil || engine.hasIncident(instance, in: state)
     }
 
     /// Has a run wait for its turn, or skips it, as the overlap policy says. An event that is too large, or finds the
     /// queue full, becomes a dead letter.
     ///
+    /// - Parameter orderKey: its name, path or message key. Runs with the same one do not overlap, and keep their order.
     /// - Returns: the key of its row, if it waits or is kept.
     @discardableResult
-    func admit(_ run: RunRecord) throws -> Key? {
-        if let excess = excess(of: run) { return try setAside(run, because: excess) }
+    func admit(_ run: RunRecord, orderKey: String? = nil) throws -> Key? {
+        if let excess = excess(of: run) { return try setAside(run, because: excess, orderKey: orderKey) }
         guard try hasRoom else {
             // The alarm about skipped runs looks for these reasons.
             let reason = row.limits.queued > 0 ? "the queue is full" : "an earlier run has not ended"
@@ -150,22 +156,23 @@ final class LiveSchedule {
                 try leaveOut(run, as: row.limits.queued > 0 && row.source != nil ? .missed : .skipped, reason: reason)
                 return nil
             }
-            return try setAside(run, because: reason)
+            return try setAside(run, because: reason, orderKey: orderKey)
         }
         if row.limits.cancelsOthers {
             try dropQueued(reason: "a later run took its place")
             progress.mustCancel = progress.running > 0
         }
-        return try enqueue(run).key
+        return try enqueue(run, orderKey: orderKey).key
     }
 
     @discardableResult
-    func enqueue(_ run: RunRecord) throws -> RunRecord {
+    func enqueue(_ run: RunRecord, orderKey: String? = nil) throws -> RunRecord {
         var run = run
         run.key = transaction.newKey()
         try transaction.emit(RunSaved(run))
         progress.queued += 1
         progress.lastRun = run.key
+        try takeTurn(run.key, orderKey: orderKey)
         return run
     }
 
@@ -198,7 +205,7 @@ final class LiveSchedule {
     /// Whether a run that waits can start, or can have others make way.
     private var canGoOn: Bool {
         get throws {
-            guard progress.state != .paused, progress.queued > 0 else { return false }
+            guard progress.state != .paused, readyCount > 0 else { return false }
             return try progress.mustCancel ? !awaitsInstance : hasFewerRunning(than: row.limits.running)
         }
     }
@@ -207,7 +214,7 @@ final class LiveSchedule {
     ///
     /// - Parameter refusal: why this was just refused.
     func startNext(refusal: String?) throws {
-        guard try canGoOn, let run = try state.runs(RunRecord.queued, of: row.key, limit: 1).first else { return }
+        guard try canGoOn, let run = try nextRun else { return }
         if refusal != nil {
             try setObstacle(nil)
         } else if try isStopped(before: run) {
@@ -222,7 +229,7 @@ final class LiveSchedule {
             }
         }
         // The engine may have changed the queue.
-        guard try canGoOn, let next = try state.runs(RunRecord.queued, of: row.key, limit: 1).first else { return }
+        guard try canGoOn, let next = try nextRun else { return }
         let order = try order(for: next)
         if let publication = try definition.publication {
             try publish(publication.message(for: order, of: next), for: next)
@@ -234,7 +241,8 @@ final class LiveSchedule {
     }
 
     /// Takes a run out of the queue.
-    private func begin(_ run: RunRecord) -> RunRecord {
+    private func begin(_ run: RunRecord) throws -> RunRecord {
+        try beginTurn(run.key)
         var run = run
         (run.state, run.startedAt, run.processID, run.variables) = (.running, now, row.processID, [])
         progress.queued -= 1
@@ -255,7 +263,7 @@ final class LiveSchedule {
     }
 
     private func publish(_ message: RunMessage, for queued: RunRecord) throws {
-        let run = begin(queued)
+        let run = try begin(queued)
         try transaction.emit(RunSaved(run))
         if try withEngine({ try $0.publish(message, for: run.key, in: transaction) }) {
             try awaitReport(on: run, variables: queued.variables)
@@ -269,7 +277,7 @@ final class LiveSchedule {
     /// - Returns: the instance.
     @discardableResult
     func start(_ run: RunRecord, as order: StartOrder) throws -> Key {
-        var run = begin(run)
+        var run = try begin(run)
         // What the instance does at once may trigger this schedule again, and must not find the run still waiting.
         if row.source != nil { try transaction.emit(RunSaved(run)) }
         let scheduler = try transaction.runtime(Scheduler.self)
@@ -299,6 +307,7 @@ final class LiveSchedule {
         freePlace(of: &run)
         (run.state, run.reason, run.endedAt, run.variables) = (outcome, reason ?? run.reason, now, [])
         try transaction.emit(RunSaved(run))
+        try endTurn(run.key, isKept: outcome == .failed && state.isDeadLetter(run.key))
         if outcome == .completed { try noteSuccess() }
         try announceEnd(of: run)
     }

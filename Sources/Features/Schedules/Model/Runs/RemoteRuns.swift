@@ -35,8 +35,9 @@ extension Scheduler {
     static func incidentsChanged(of instance: Key, newest time: GroupTime?, in transaction: Transaction) throws {
         let runs = try transaction.state.rows(RunRecord.self).scan(RunRecord.ofInstance, [.key(instance)], limit: 1)
         guard let key = runs.first?.key else { return }
-        try changeRun(key, in: transaction) { _, _ in
+        try changeRun(key, in: transaction) { run, schedule in
             try transaction.emit(RemoteRunSaved(RemoteRunRecord(key: key, incidentAt: time)))
+            try schedule.passFailed([run])
         }
     }
 

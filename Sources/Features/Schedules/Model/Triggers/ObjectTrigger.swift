@@ -91,7 +91,7 @@ extension Scheduler {
                 details: details,
                 by: transaction.caller
             )
-            try schedule.admit(run, remembering: id == nil ? nil : definition.memory)
+            try schedule.admit(run, remembering: id == nil ? nil : definition.memory, orderKey: object.name)
             try schedule.save()
         }
     }
