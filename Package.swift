@@ -885,8 +885,8 @@ let targets: [Target] = [
         uses: [
             "Authentication", "BackupCore", "BPMNModel", "BPMNParsing", "Bundles", "ClusterTransport",
             "CommandLineClient", "CommandParsing", "Console", "CProcessesConsole", "DMN", "FeatureKit", "FEELChecking",
-            "Gateway", "HTTPAPI", "HTTPMessages", "Identifiers", "JSON", "JSONSchema", "Networking", "Node", "Outcomes",
-            "ProcessEngine", "ProcessesCommands", "RaftCore", "RaftLog", "Records", "ReplicaCore",
+            "Gateway", "HTTPAPI", "HTTPMessages", "Identifiers", "JSON", "JSONSchema", "Logs", "Networking", "Node",
+            "Outcomes", "ProcessEngine", "ProcessesCommands", "RaftCore", "RaftLog", "Records", "ReplicaCore",
             "ServiceDescriptions", "StateMachine", "StateStore", "TextFiles", "TimeZones",
         ]
     ),
@@ -1038,9 +1038,9 @@ let targets: [Target] = [
             "Alarms", "AlarmsFeature", "Authentication", "BPMNModel", "ClusterTransport", "CommandLineClient",
             "CommandParsing", "ConnectorKit", "Connectors", "ConnectorsFeature", "Console", "CSubscriptionsConsole",
             "Encodings", "EventReading", "EventStream", "FeatureKit", "FEELChecking", "Gateway", "Hashing", "Health",
-            "HTTPAPI", "HTTPMessages", "Identifiers", "Identity", "IdentityFeature", "JobKit", "JSON", "Node",
-            "Objects", "ObjectsFeature", "OutboundHTTP", "Outcomes", "PEM", "Records", "ReplicaCore", "StateMachine",
-            "Subscriptions", "SubscriptionsCommands",
+            "HTTPAPI", "HTTPMessages", "Identifiers", "Identity", "IdentityFeature", "InstanceRecords", "JobKit",
+            "JSON", "Node", "Objects", "ObjectsFeature", "OutboundHTTP", "Outcomes", "PEM", "Records", "ReplicaCore",
+            "StateMachine", "Subscriptions", "SubscriptionsCommands",
         ]
     ),
     .library(

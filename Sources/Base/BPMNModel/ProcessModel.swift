@@ -8,6 +8,8 @@ package struct ProcessModel: Hashable, Sendable {
     package let featureLevel: UInt32
     /// Whether an element has one of Camunda's inbound or outbound connectors.
     package let hasConnectors: Bool
+    /// The ids of the user tasks that an exclusion or a call of `completedBy` names.
+    package let namedTasks: Set<String>
     private let elementIndexByID: [String: Int]
 
     /// - Precondition: `elements` begins with the process and has unique ids.
@@ -16,7 +18,8 @@ package struct ProcessModel: Hashable, Sendable {
         flows: [SequenceFlow],
         versionTag: String?,
         featureLevel: UInt32 = 1,
-        hasConnectors: Bool = false
+        hasConnectors: Bool = false,
+        namedTasks: Set<String> = []
     ) {
         precondition(elements.first?.kind == .process, "a process model begins with its process element")
         self.elements = elements
@@ -24,6 +27,7 @@ package struct ProcessModel: Hashable, Sendable {
         self.versionTag = versionTag
         self.featureLevel = featureLevel
         self.hasConnectors = hasConnectors
+        self.namedTasks = namedTasks
         self.elementIndexByID = Dictionary(
             elements.enumerated().map { ($0.element.id, $0.offset) },
             uniquingKeysWith: { first, _ in first }
@@ -63,7 +67,8 @@ package struct ProcessModel: Hashable, Sendable {
             },
             versionTag: versionTag,
             featureLevel: featureLevel,
-            hasConnectors: hasConnectors
+            hasConnectors: hasConnectors,
+            namedTasks: namedTasks
         )
     }
 

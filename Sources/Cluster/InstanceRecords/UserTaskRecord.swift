@@ -144,12 +144,30 @@ extension UserTaskRecord: Record {
     }
 }
 
+extension UserTaskRecord {
+    /// Keeps a change of the assignee from overwriting a claim that its sender has not seen.
+    ///
+    /// - Parameter holder: the assignee that they have seen, empty for none; nil checks nothing.
+    package func checkIsHeld(by holder: String?) throws {
+        guard let holder, !state.isFinal, holder != assignee ?? "" else { return }
+        let present = assignee.map { "assigned to '\($0)'" } ?? "unassigned"
+        throw Rejection(.invalidState, "User task \(key) was \(present) meanwhile. Read it, and try again")
+    }
+}
+
 extension Party {
     /// From an item of the column `excluded`: the account's key if there is one, a colon, and the name.
     package init(entry: String) {
         let key = entry.unicodeScalars.prefix { $0 != ":" }
         let name = String(entry.unicodeScalars.dropFirst(key.count + 1))
         self.init(name: name, accountKey: Int64(String(key)).map { Key($0) })
+    }
+
+    /// From a row of the view of process instances.
+    package init(requesterOf row: ViewRow) {
+        let name = row.text("startedBy", of: .processInstance)
+        let key = row.integer("startedByKey", of: .processInstance)
+        self.init(name: name.isEmpty ? nil : name, accountKey: key.map { Key($0) })
     }
 
     fileprivate var entry: String { "\(accountKey?.description ?? ""):\(name ?? "")" }

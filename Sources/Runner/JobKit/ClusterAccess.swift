@@ -23,7 +23,7 @@ package struct ClusterAccess: Sendable {
     package var place: @Sendable (_ paths: [String]) async throws -> Void = { _ in }
 
     package init(connection: ServerConnection, job: ActivatedJob, attempt: Attempt, timeout: Duration) {
-        self.connection = connection
+        self.connection = connection.acting(for: job)
         self.job = job
         self.attempt = attempt
         self.timeout = timeout

@@ -197,6 +197,7 @@ struct OwnRunnerOptions: ParsableArguments {
         access.addedJobTypes = { [plugins = api.services[PluginServices.self], labels = runnerLabel] in
             (plugins?.jobTypes ?? []).flatMap { type in [type] + labels.map { "\(type)@\($0)" } }
         }
+        access.featureLevel = { [status = node.status] in await status.clusterStatus().featureLevel }
         let identities = node.services.required((any IdentityGateway).self)
         let gate = Gatekeeper(access, identities: identities, commands: node.commands, logger: logger)
         var configuration = HTTPAPIConfiguration(port: 0)

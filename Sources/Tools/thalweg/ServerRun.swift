@@ -16,6 +16,7 @@ import Lifecycle
 import Logs
 import Node
 import PluginsFeature
+import ProcessesFeature
 import Runner
 import RunnersFeature
 import SetupFeature
@@ -123,6 +124,7 @@ struct ServerRun {
         api.services.add(node.services)
         TracingFeature.startExport(with: api.services)
         SubscriptionsFeature.startDeliveries(with: api.services, gate: gate)
+        ProcessesFeature.superviseBatches(with: api.services, gate: gate)
         InboxFeature.startMail(with: api.services, gate: gate)
         return options.runner.runner(
             of: node,

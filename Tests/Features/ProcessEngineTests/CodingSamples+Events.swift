@@ -241,6 +241,7 @@ extension CodingSamples {
         ("elementMigrated", ElementMigrated(key: key, elementID: text, name: "n")),
         ("compensationMigrated", CompensationMigrated(CompensationRecord(key: key, scopeKey: other, elementID: "e"))),
         ("elementMigrated-empty", ElementMigrated(key: key, elementID: "e")),
+        ("completedTaskMigrated", CompletedTaskMigrated(key: key, elementID: "e")),
         (
             "flowsMigrated",
             FlowsMigrated(scope: key, flows: [.init(gateway: 1, flow: 2, newGateway: 3, newFlow: .max), .init()])

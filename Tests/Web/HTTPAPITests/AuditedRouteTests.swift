@@ -20,9 +20,9 @@ import Testing
         ("POST /v2/cluster-variables/global", "CREATE VARIABLE DEPLOYED_RESOURCES PROCESSES"),
         ("POST /v2/cluster-variables/tenants/{tenantId}", "CREATE VARIABLE DEPLOYED_RESOURCES PROCESSES"),
         ("DELETE /v2/cluster-variables/tenants/{tenantId}/{name}", "DELETE VARIABLE DEPLOYED_RESOURCES PROCESSES"),
-        ("POST /v2/jobs/{jobKey}/completion", "COMPLETE JOB DEPLOYED_RESOURCES PROCESSES folded"),
-        ("POST /thalweg/v1/jobs/{jobKey}/connection", "UNKNOWN JOB DEPLOYED_RESOURCES PROCESSES"),
-        ("POST /thalweg/v1/schedules/{name}/watch", "UNKNOWN RESOURCE DEPLOYED_RESOURCES PROCESSES"),
+        ("POST /v2/jobs/{jobKey}/completion", "COMPLETE JOB DEPLOYED_RESOURCES JOBS folded"),
+        ("POST /thalweg/v1/jobs/{jobKey}/connection", "UNKNOWN JOB DEPLOYED_RESOURCES JOBS"),
+        ("POST /thalweg/v1/schedules/{name}/watch", "UNKNOWN RESOURCE DEPLOYED_RESOURCES JOBS"),
         ("POST /thalweg/v1/webhooks/{name}", "UPDATE PROCESS_INSTANCE DEPLOYED_RESOURCES PROCESSES folded"),
     ])
     func `a change is called what it is`(name: String, expected: String) throws {

@@ -16,6 +16,8 @@ package struct ServerConnection: Sendable {
     private let discovery: MemberDiscovery
     /// Whether an open request ends when its node is found frozen.
     private var isWatched: Bool
+    /// The key and lease token of the job that its requests are for.
+    private var jobField: String?
 
     /// The node that gets the next request.
     package var address: ServerAddress { self.servers.current }
@@ -86,6 +88,13 @@ package struct ServerConnection: Sendable {
     package func preferring(_ address: ServerAddress) -> ServerConnection {
         var connection = self
         connection.servers = ServerRotation(address, others: self.servers.all)
+        return connection
+    }
+
+    /// The same client for one job, so that what it starts keeps the requester of the job's run.
+    package func acting(for job: ActivatedJob) -> ServerConnection {
+        var connection = self
+        connection.jobField = job.leaseToken.map { "\(job.key) \($0)" }
         return connection
     }
 
@@ -269,6 +278,7 @@ package struct ServerConnection: Sendable {
             result.headers.add(name: "authorization", value: value)
         }
         if let key = request.idempotencyKey { result.headers.add(name: "idempotency-key", value: key) }
+        if let jobField { result.headers.add(name: "thalweg-job", value: jobField) }
         if let tag = request.ifMatch { result.headers.add(name: "if-match", value: "\"\(tag.filter { $0 != "\"" })\"") }
         switch request.body {
         case .none: break

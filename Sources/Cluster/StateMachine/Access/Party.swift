@@ -16,10 +16,11 @@ public struct Party: Hashable, Sendable {
     @inlinable public mutating func fields<Visitor: FieldVisitor>(
         _ nameField: String,
         _ keyField: String,
+        since level: UInt32 = 5,
         _ visitor: inout Visitor
     ) throws(Visitor.Failure) {
-        try visitor.field(nameField, &name, since: 5)
-        try visitor.field(keyField, &accountKey, since: 5)
+        try visitor.field(nameField, &name, since: level)
+        try visitor.field(keyField, &accountKey, since: level)
     }
 
     /// For rules that forbid something: only two accounts can tell namesakes apart.
@@ -32,12 +33,32 @@ public struct Party: Hashable, Sendable {
 extension Permission {
     /// Never granted. Like `roleMembership`, it travels in a form that nodes of every release can read.
     package static let account = Permission("USER", roleMembership.name)
+    /// Travels likewise, as a name and a key, each of which may be empty.
+    fileprivate static let actingFor = Permission("REQUESTER", roleMembership.name)
 }
 
 extension Access {
     /// The key of the caller's account or `PersonRecord`. What they own records it beside the name, so that they keep
     /// it when they are renamed, and a namesake inherits nothing.
     package var accountKey: Key? { grants[.account]?.first.flatMap { Int64($0) }.map { Key($0) } }
+
+    /// The same permissions, for a command that a job sends on behalf of its run's requester.
+    package func acting(for party: Party) -> Access {
+        Access(
+            subject: subject,
+            isAdministrator: isAdministrator,
+            grants: grants.merging([.actingFor: [party.name ?? "", party.accountKey?.description ?? ""]]) { $1 },
+            tenants: tenants,
+            isConfined: isConfined,
+            userName: userName,
+            groups: groups
+        )
+    }
+
+    fileprivate var actsFor: Party? {
+        guard let texts = grants[.actingFor], texts.count == 2 else { return nil }
+        return Party(name: texts[0].isEmpty ? nil : texts[0], accountKey: Int64(texts[1]).map { Key($0) })
+    }
 
     /// Whether the caller is the owner that was recorded so.
     package func isOwner(_ owner: String, accountKey key: Key?) -> Bool {
@@ -73,8 +94,9 @@ extension Access {
 }
 
 extension Transaction {
-    /// Who sent the command; nobody for background work, and without login.
+    /// Who sent the command, or whose run has; nobody for background work, and without login.
     package var caller: Party {
-        Party(name: subject, accountKey: access?.accountKey)
+        guard let subject else { return Party() }
+        return access?.actsFor ?? Party(name: subject, accountKey: access?.accountKey)
     }
 }

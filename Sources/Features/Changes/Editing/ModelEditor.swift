@@ -102,7 +102,7 @@ package struct ModelEditor {
         discard([node, outgoing] + associations)
     }
 
-    /// Keeps the id, flows, boundary events, loop marker, and what says which variables it reads and writes.
+    /// Keeps the id, flows, boundary events, loop marker, exclusions, and which variables it reads and writes.
     private func replace(_ node: Markup, by edit: ModelEdit) throws(EditError) {
         guard node.localName.lowercased().hasSuffix("task") || node.localName == "callActivity" else {
             throw EditError("Only a task or call activity can be replaced, not \(quoted(edit.elementID))")
@@ -113,7 +113,7 @@ package struct ModelEditor {
             extensions.contains { $0.localName == "serviceNode" || $0.localName == "genericNode" }
             || node.localName == "serviceTask"
                 && (["service", "read", "write"].contains { property($0, among: extensions) != nil })
-        let kept: [Substring] = ["ioMapping", "executionListeners", "result"]
+        let kept: [Substring] = ["ioMapping", "executionListeners", "result"] + (edit.isUserTask ? ["exclude"] : [])
         discard(extensions.filter { !kept.contains($0.localName) } + node.children("script"))
         for attribute in [
             "implementation", "messageRef", "operationRef", "instantiate", "scriptFormat", "calledElement",

@@ -17,6 +17,8 @@ package struct CloudEvent: Hashable, Sendable {
     package var data: [UInt8] = []
     /// Extension attributes, as a JSON object; empty for none. Not part of the binary form.
     package var extensions: [UInt8] = []
+    /// Who has published it, or whose run has. Not part of the binary form either.
+    package var sentBy = Party()
     /// Nil where it is not known, so that only administrators may read the event.
     package var tenantID: String?
     /// The process instance that it is about.

@@ -61,6 +61,10 @@ struct EventsRequest: PeerRequest {
             writer.write(page.isAtEnd)
             // Last, where release 0.2.0 does not look.
             for event in page.events { writer.write(event.extensions) }
+            for event in page.events {
+                writer.write(event.sentBy.name)
+                writer.write(event.sentBy.accountKey)
+            }
         case .failure(.expired), .failure(.abandoned): writer.write(UInt8(1))
         case .failure(.unavailable(let reason)), .failure(.failed(let reason)):
             writer.write(UInt8(2))
@@ -81,6 +85,10 @@ struct EventsRequest: PeerRequest {
             )
             for place in page.events.indices where !reader.isAtEnd {
                 page.events[place].extensions = try reader.byteArray()
+            }
+            for place in page.events.indices where !reader.isAtEnd {
+                let name = try reader.optionalString()
+                page.events[place].sentBy = Party(name: name, accountKey: try reader.optionalKey())
             }
             return page
         case 1: throw EventStreamError.expired(group)

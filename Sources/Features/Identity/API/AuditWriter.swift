@@ -42,11 +42,13 @@ final class AuditWriter: Sendable {
     private static let interval = Duration.milliseconds(100)
 
     private let commands: any CommandGateway
+    private let featureLevel: @Sendable () async -> UInt32
     private let logger: Logger
     private let state = Mutex(State())
 
-    init(commands: any CommandGateway, logger: Logger) {
+    init(commands: any CommandGateway, featureLevel: @escaping @Sendable () async -> UInt32 = { 5 }, logger: Logger) {
         self.commands = commands
+        self.featureLevel = featureLevel
         self.logger = logger
     }
 
@@ -106,8 +108,8 @@ final class AuditWriter: Sendable {
     }
 
     private static func append(_ entry: AuditRecord, _ state: inout State) {
-        // Permission changes are few, and are not pushed out by the others.
-        let limit = Self.waitingLimit * (entry.trail == .administration ? 2 : 1)
+        // Jobs leave room for what people do, and both for the few changes of permissions.
+        let limit = Self.waitingLimit * (entry.trail == .administration ? 4 : entry.trail == .processes ? 3 : 2) / 2
         guard state.waiting.count < limit else {
             state.lost += entry.count
             return
@@ -119,8 +121,13 @@ final class AuditWriter: Sendable {
     /// Runs while there is something to write or to count.
     private func run() async {
         var hasFailed = false
-        while let batch = self.nextBatch() {
+        var hasJobTrail = false
+        while var batch = self.nextBatch() {
             if !batch.isEmpty {
+                if !hasJobTrail { hasJobTrail = await self.featureLevel() >= 6 }
+                for place in batch.indices where !hasJobTrail && batch[place].trail == .jobs {
+                    batch[place].trail = .processes
+                }
                 // After an unknown outcome it is sent again: an entry may be there twice, but is not missing.
                 let outcome = await self.commands.submit(Command(AppendAudit(batch)), options: RequestOptions())
                 if outcome == .done {

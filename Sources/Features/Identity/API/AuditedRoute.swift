@@ -35,6 +35,7 @@ struct AuditedRoute: Sendable {
         case .sessions: (self.template.category, self.template.trail) = ("ADMIN", .access)
         case .resources: (self.template.category, self.template.trail) = ("DEPLOYED_RESOURCES", .processes)
         case .userTasks: (self.template.category, self.template.trail) = ("USER_TASKS", .processes)
+        case .jobs: (self.template.category, self.template.trail) = ("DEPLOYED_RESOURCES", .jobs)
         }
     }
 
@@ -49,6 +50,9 @@ struct AuditedRoute: Sendable {
         var entry = self.template
         (entry.time, entry.source, entry.status) = (SystemClock.now, call.peer.address, Int64(status))
         entry.result = status < 400 ? "SUCCESS" : "FAIL"
+        if entry.category == "DEPLOYED_RESOURCES", facts.isOfJob || facts.access?.isWorker == true {
+            entry.trail = .jobs
+        }
         // What everybody may do to their own account must not push out what administrators did.
         let isOwnAccount = entry.entityType == "USER" && facts.access?.managesUsers == false
         if Self.hasFailed(status) || isOwnAccount { entry.trail = .access }
@@ -82,6 +86,11 @@ struct AuditedRoute: Sendable {
 }
 
 extension Access {
+    /// An account for jobs, whose messages, starts and objects are as many as those. It cannot skip an approval.
+    fileprivate var isWorker: Bool {
+        self.allowsSome(.work) && !self.allowsSome(.modifyInstance) && !self.allowsSome(.deploy)
+    }
+
     fileprivate var managesUsers: Bool {
         ["CREATE", "UPDATE", "DELETE"].contains { self.allowsSome(EntityKind.user.permission($0)) }
     }

@@ -6,7 +6,7 @@ import HTTPMessages
 import Identifiers
 import Identity
 package import Logs
-import StateMachine
+package import StateMachine
 import Synchronization
 
 /// Authenticates and authorizes requests, and keeps the audit log. A server without login has none.
@@ -29,6 +29,8 @@ package final class Gatekeeper: Gate {
         package var runner: (token: String, jobTypes: [String])?
         /// Job types that the runner has learnt of since it started. The list may only grow.
         package var addedJobTypes: @Sendable () -> [String] = { [] }
+        /// The cluster's.
+        package var featureLevel: @Sendable () async -> UInt32 = { 5 }
 
         package init() {}
     }
@@ -52,7 +54,7 @@ package final class Gatekeeper: Gate {
     package init(_ settings: Settings, identities: any IdentityGateway, commands: any CommandGateway, logger: Logger) {
         self.settings = settings
         self.identities = identities
-        self.audit = AuditWriter(commands: commands, logger: logger)
+        self.audit = AuditWriter(commands: commands, featureLevel: settings.featureLevel, logger: logger)
         self.people = People(identities: identities, commands: commands, directory: settings.directory, logger: logger)
         self.log = LoginLog(logger)
     }
@@ -61,6 +63,15 @@ package final class Gatekeeper: Gate {
     package func finish() async { await self.audit.finish() }
 
     package var hasTenants: Bool { self.settings.hasTenants }
+
+    package func presentAccess(of saved: Access) async -> Access? {
+        guard let registry = await self.identities.inForce(isStrict: true) else { return nil }
+        switch await self.standing(of: saved, in: registry) {
+        case .present(let roots): return registry.access(of: roots, subject: saved.subject, hasTenants: self.hasTenants)
+        case .deleted: return Access(subject: saved.subject, tenants: [])
+        case .unknown: return nil
+        }
+    }
 
     package func auditor(for route: Route) -> Auditor {
         let audited = AuditedRoute(route)

@@ -13,6 +13,20 @@ package enum OwnerStanding: Sendable {
 }
 
 extension Gatekeeper {
+    /// Of whoever had these permissions. A provider cannot be asked between requests, so what its token said holds.
+    func standing(of saved: Access, in registry: IdentityRegistry) async -> OwnerStanding {
+        let (subject, key) = (saved.subject, saved.accountKey)
+        if subject.hasPrefix(DirectoryLogin.realm + ":") {
+            return await self.standing(ofDirectoryUser: subject, key: key, in: registry)
+        }
+        if let origins = saved.origins {
+            let isGone = saved.userName != nil && registry.owner(subject, key: key)?.isGone ?? (key != nil)
+            return isGone ? .deleted : .present(origins)
+        }
+        let user = EntityID(.user, subject)
+        return registry[user].map { $0.accountKey == key } == true ? .present([user]) : .deleted
+    }
+
     /// For a subject that begins with `ldap:`.
     package func standing(ofDirectoryUser subject: String, key: Key?, in registry: IdentityRegistry) async
         -> OwnerStanding

@@ -142,6 +142,7 @@ package struct LoginOptions: ParsableArguments {
         settings.provider = provider(for: oidcAudience).map { IdentityProvider($0, logger: logger) }
         settings.signOn = try signOn(logger)
         settings.directory = directory.map { DirectoryLogin($0, logger: logger) }
+        settings.featureLevel = { [status = node.status] in await status.clusterStatus().featureLevel }
         let gate = Gatekeeper(settings, identities: identities, commands: node.commands, logger: logger)
         let path = "\(node.folder.path)/\(Self.setupTokenFile)"
         unlink(path)

@@ -48,9 +48,10 @@ enum TaskNoteRoutes {
             "Assign a task to somebody else, so that it can be taken back",
             needs: toUpdate,
             audit: .userTask.action("ASSIGN"),
-            takes: ["assignee": .name, "allowUnknown?": .boolean],
+            takes: ["assignee": .name, "allowUnknown?": .boolean, "basedOn?": .text],
             query: personShape,
             note: "A name that has no account and no task is refused as `UNKNOWN_ASSIGNEE`, unless `allowUnknown`. "
+                + "With `basedOn`, 409 unless that is its assignee, or is empty and it has none. "
                 + personNote,
             handler: delegate
         ),
@@ -111,7 +112,8 @@ enum TaskNoteRoutes {
                 detail: "Nobody named \(Problem.quoted(name)) is known\(place). Correct the name, or set 'allowUnknown'"
             )
         }
-        return try await call.perform(Command(DelegateTask(key, from: try call.person(), to: name)))
+        let holder = try await call.holder(try body.string("basedOn"), ofTask: key)
+        return try await call.perform(Command(DelegateTask(key, from: try call.person(), to: name, heldBy: holder)))
     }
 
     /// People who have never logged in, and all on a server without login, are known only by their tasks.

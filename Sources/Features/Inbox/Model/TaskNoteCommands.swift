@@ -60,15 +60,18 @@ package struct DelegateTask: CommandKind, FieldCoded {
     private var key: Key
     private var person: String
     private var delegate: String
+    private var holder: String?
 
-    package init(_ key: Key, from person: String, to delegate: String) {
-        (self.key, self.person, self.delegate) = (key, person, delegate)
+    /// - Parameter holder: see `UserTaskRecord.checkIsHeld(by:)`.
+    package init(_ key: Key, from person: String, to delegate: String, heldBy holder: String? = nil) {
+        (self.key, self.person, self.delegate, self.holder) = (key, person, delegate, holder)
     }
 
     package mutating func fields<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {
         try visitor.field("userTaskKey", &key)
         try visitor.field("person", &person)
         try visitor.field("delegate", &delegate)
+        try visitor.field("basedOn", &holder, since: 6)
     }
 
     package var group: GroupID { EngineGroups.instances }
@@ -83,6 +86,7 @@ package struct DelegateTask: CommandKind, FieldCoded {
     }
 
     package func execute(in transaction: Transaction, as request: RequestID) throws -> Answer? {
+        try transaction.state.userTask(key)?.checkIsHeld(by: holder)
         try transaction.changeNote(of: person, at: key) { $0.delegate = delegate }
         return try assignment.execute(in: transaction, as: request)
     }

@@ -60,7 +60,7 @@ package enum ObjectRoutes {
             query: Shape.inTenant.and(lifetime).and(origin),
             answers: [.json(item), .json(item, status: 201)],
             note: "201 for the first version"
-        ) { try await put($0, name($0)) }.withStrictQuery,
+        ) { try await put($0.forJob(ofKind: nil), name($0)) }.withStrictQuery,
         Route(
             .GET,
             object,

@@ -36,6 +36,7 @@ enum MessageRoutes {
 
     @Sendable
     private static func publish(_ call: Call) async throws -> Response {
+        let call = try await call.forJob(ofKind: "message")
         let body = try call.object()
         try body.refuse("businessId")
         let messageID = try body.string("messageId")

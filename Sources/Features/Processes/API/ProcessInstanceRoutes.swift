@@ -61,6 +61,7 @@ enum ProcessInstanceRoutes {
 
     @Sendable
     private static func create(_ call: Call) async throws -> Response {
+        let call = try await call.forJob(ofKind: "start")
         let body = try call.object()
         try body.checkOperationReference()
         var command = Command.CreateInstance(definition: try Self.definition(body))
@@ -73,6 +74,7 @@ enum ProcessInstanceRoutes {
             command.startElementIDs = try (instructions ?? []).map { try $0.requiredString("elementId") }
         }
         if body.has("runtimeInstructions") { command.lastElementIDs = try Self.lastElementIDs(body) }
+        Self.noteInstructions(of: command, in: call.note)
         let fetchVariables = try body.strings("fetchVariables") ?? []
         let requestTimeout = try body.integer("requestTimeout", in: 0...Int64.max) ?? 0
         let isAwaited = try body.bool("awaitCompletion") ?? false
@@ -84,6 +86,13 @@ enum ProcessInstanceRoutes {
         let answer = try await call.submitWaiting(.createInstance(command), options: options)
         // The creator gets the result without needing permission to read instances.
         return try Self.response(await call.seeingAll.awaited(command, answer), to: call)
+    }
+
+    private static func noteInstructions(of command: Command.CreateInstance, in note: AuditNote?) {
+        guard let note, !command.startElementIDs.isEmpty || !command.lastElementIDs.isEmpty else { return }
+        let parts = [("startInstructions", command.startElementIDs), ("runtimeInstructions", command.lastElementIDs)]
+            .filter { !$0.1.isEmpty }.map { "\($0.0): \($0.1.joined(separator: ", "))" }
+        note.set(description: parts.joined(separator: "; "))
     }
 
     private static func lastElementIDs(_ body: RequestObject) throws -> [String] {

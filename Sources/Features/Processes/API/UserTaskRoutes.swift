@@ -1,7 +1,7 @@
 import Gateway
-import HTTPAPI
+package import HTTPAPI
 import HTTPMessages
-import ProcessEngine
+package import ProcessEngine
 
 enum UserTaskRoutes {
     /// The maximum number of scopes above a task. Models do not nest deeper.
@@ -42,6 +42,8 @@ enum UserTaskRoutes {
             "Unassign a user task",
             needs: onTask("CLAIM"),
             audit: .userTask.action("UNASSIGN"),
+            query: ["basedOn?": .text],
+            note: "With `basedOn`, 409 unless that is its assignee",
             handler: unassign
         ),
         Route(
@@ -98,7 +100,9 @@ enum UserTaskRoutes {
 
     @Sendable
     private static func unassign(_ call: Call) async throws -> Response {
-        try await call.perform(.unassignUserTask(try call.key("userTaskKey")))
+        let key = try call.key("userTaskKey")
+        let holder = try await call.holder(call.queryText("basedOn"), ofTask: key)
+        return try await call.perform(.unassignUserTask(key, from: holder))
     }
 
     @Sendable
@@ -176,6 +180,20 @@ enum UserTaskRoutes {
         }
         if scopes.last != instance { scopes.append(instance) }
         return scopes
+    }
+}
+
+extension Call {
+    /// The assignee that a client has seen, for a command. Until the command can carry it, this node compares it.
+    package func holder(_ seen: String?, ofTask key: Key) async throws -> String? {
+        guard seen != nil, await !self.hasFeatureLevel(6) else { return seen }
+        let assignee = try await self.existingRow(.userTask, key).text("assignee", of: .userTask)
+        do {
+            try UserTaskRecord(key: key, assignee: assignee.isEmpty ? nil : assignee).checkIsHeld(by: seen)
+        } catch let rejection as Rejection {
+            throw Self.rejected(rejection, "ASSIGN_USER_TASK")
+        }
+        return nil
     }
 }
 

@@ -72,6 +72,12 @@ extension ModelBuilder {
         }
     }
 
+    var namedTaskIDs: Set<String> {
+        let read = self.draft.namedTasks.map { $0.id == self.draft.elements[0].id ? $0.id + ".step" : $0.id }
+        let excluded = self.draft.elements.flatMap { $0[extension: "exclude"]?.names("approvers") ?? [] }
+        return Set(read + excluded).subtracting(["*"])
+    }
+
     private func isUserTask(_ id: String) -> Bool {
         guard let index = self.draft.elementIndexByID[id] else { return false }
         return self.draft.elements[index].kind == .userTask

@@ -75,7 +75,8 @@ struct ModelBuilder {
                 flows: self.draft.flows,
                 versionTag: self.draft.versionTag,
                 featureLevel: self.draft.featureLevel,
-                hasConnectors: self.hasConnectors
+                hasConnectors: self.hasConnectors,
+                namedTasks: self.namedTaskIDs
             )
         }
     }

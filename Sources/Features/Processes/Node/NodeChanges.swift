@@ -11,13 +11,21 @@ struct NodeChanges: ChangeGateway, NodeService {
     private let groups: NodeGroups
     /// By the number of the group.
     private let feeds: [GroupChanges]
+    private let batches: BatchSupervisor
 
     init(_ base: NodeContext) {
         groups = base.groups
         feeds = base.groups.possible.map { GroupChanges($0, base) }
+        batches = BatchSupervisor(base)
     }
 
-    func register(in services: inout Services) { services[(any ChangeGateway).self] = self }
+    func register(in services: inout Services) {
+        services[(any ChangeGateway).self] = self
+        services[BatchSupervisor.self] = batches
+    }
+
+    func observer(of group: GroupID) -> (any StateObserver)? { batches.observer(of: group) }
+    func run() async { await batches.run() }
 
     var peerHandlers: [PeerHandler] {
         [

@@ -1,5 +1,6 @@
 import CommandParsing
-import Gateway
+package import Gateway
+package import HTTPAPI
 package import Node
 import ProcessEngine
 package import StateMachine
@@ -24,6 +25,11 @@ extension ProcessesFeature {
     }
 
     package func nodeService(on node: NodeContext) -> (any NodeService)? { NodeChanges(node) }
+
+    /// The gate says what the creator of a batch operation may still do.
+    package static func superviseBatches(with services: Services, gate: (any Gate)?) {
+        services[BatchSupervisor.self]?.start(with: gate)
+    }
 }
 
 /// The engine's options of `serve`.

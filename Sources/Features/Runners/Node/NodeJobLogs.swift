@@ -1,5 +1,6 @@
 import ClusterTransport
 import Gateway
+import HTTPAPI
 import Identifiers
 import Node
 import RaftCore
@@ -18,6 +19,7 @@ struct NodeJobLogs: JobLogGateway, NodeService {
     func register(in services: inout Services) {
         services[(any JobLogGateway).self] = self
         services[RunnerRestarts.self] = files.restarts
+        services[(any JobRequesters).self] = LeaseRequesters()
     }
 
     func connect(to services: Services) { files.connect(to: services) }

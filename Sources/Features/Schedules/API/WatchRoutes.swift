@@ -34,7 +34,7 @@ enum WatchRoutes {
             "/thalweg/v1/schedules/{name}/watch",
             "Get the settings, cursor and connection of a watch, with its secrets",
             needs: runner,
-            audit: .resource.action("UNKNOWN"),
+            audit: RouteAudit("RESOURCE", in: .jobs).action("UNKNOWN"),
             takes: ["watchToken": .name],
             query: .inTenant,
             gives: [

@@ -27,6 +27,7 @@ enum PublicationRoutes {
 
     @Sendable
     private static func publish(_ call: Call) async throws -> Response {
+        let call = try await call.forJob(ofKind: "emit")
         let posted = try PostedEvent(call)
         var event = try posted.event()
         event.tenantID = try call.queriedTenantID()

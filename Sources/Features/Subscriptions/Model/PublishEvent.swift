@@ -21,6 +21,8 @@ package struct EventPublished: EventKind, FieldCoded {
     package var data: [UInt8] = []
     /// Extension attributes, as a JSON object.
     package var extensions: String?
+    /// The requester of the runs that it triggers.
+    var sentBy = Party()
 
     package mutating func fields<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {
         try visitor.field("tenantId", &tenantID)
@@ -31,6 +33,7 @@ package struct EventPublished: EventKind, FieldCoded {
         try visitor.field("dataschema", &dataSchema)
         try visitor.text("data", &data)
         try visitor.field("extensions", &extensions, since: 3)
+        try sentBy.fields("sentBy", "sentByKey", since: 6, &visitor)
     }
 
     package var contentBytes: Int { data.count }
@@ -48,6 +51,7 @@ extension EventPublished: StreamedEvent {
         (event.dataSchema, event.data, event.tenantID) = (dataSchema, data, tenantID)
         (event.permission, event.resourceID) = (.readInstance, PublishEvent.resourceID(ofType: type))
         event.extensions = Array((extensions ?? "").utf8)
+        event.sentBy = sentBy
         sink.add(event)
     }
 }
@@ -102,6 +106,7 @@ package struct PublishEvent: CommandKind, FieldCoded {
             let version = try transaction.requireFit(data, type: type, tenantID: tenantID, subject: "The event's data")
             event.dataSchema = "\(Self.schemaPrefix)\(type.prefix { $0 != "@" })@\(version)"
         }
+        if transaction.featureLevel >= 6 { event.sentBy = transaction.caller }
         transaction.work += event.data.count / 4_096
         try transaction.emit(event)
         return .done

@@ -1,5 +1,6 @@
 import JSON
 package import Records
+package import StateMachine
 
 /// Hands the events of a subscription to the schedule that owns it.
 package protocol TriggerCommand: SubscriptionCommand {
@@ -17,6 +18,8 @@ package struct TriggeringEvent: Hashable, Sendable, FieldCoded {
     package var processID: String?
     package var json: [UInt8]
     package var cursor: String
+    /// Of the run that it starts.
+    package var requester = Party()
 
     /// - Parameters:
     ///   - processID: of the process that the event is about.
@@ -42,5 +45,6 @@ package struct TriggeringEvent: Hashable, Sendable, FieldCoded {
         try visitor.field("processDefinitionId", &processID)
         try visitor.text("json", &json)
         try visitor.field("cursor", &cursor)
+        try requester.fields("requester", "requesterKey", since: 6, &visitor)
     }
 }

@@ -1,8 +1,10 @@
 import EventReading
 import EventStream
 import Gateway
+import HTTPAPI
 import Hashing
 import Identifiers
+import InstanceRecords
 import Node
 import Objects
 import ObjectsFeature
@@ -103,8 +105,20 @@ struct TriggerDelivery {
         return TriggeringEvent.reference(to: path, size: json.count)
     }
 
+    /// Whoever has published the event, or the requester of the instance that it is about.
+    private func requester(of event: CloudEvent, _ known: inout [Key: Party]) async throws -> Party {
+        guard context.node.groups.clusterLevel >= 6, context.services[(any Gate).self] != nil else { return Party() }
+        guard !event.isPublished, let key = event.instanceKey else { return event.sentBy }
+        if let party = known[key] { return party }
+        let row = try await context.node.queries.row(.processInstance, key: key, consistency: .linearizable)
+        let party = row.map(Party.init(requesterOf:)) ?? Party()
+        known[key] = party
+        return party
+    }
+
     private func batch(of page: SubscriptionFeed.Page, after start: EventCursor) async throws -> [TriggeringEvent] {
         var (cursor, events, bytes) = (start, [TriggeringEvent](), 0)
+        var requesters: [Key: Party] = [:]
         for (place, event) in page.events.enumerated() {
             let json = try await fitted(event.json)
             guard events.isEmpty || bytes + json.count <= Self.batchBytes else { break }
@@ -115,6 +129,7 @@ struct TriggerDelivery {
             events.append(
                 TriggeringEvent(id: event.id, processID: isOfProcess ? event.resourceID : nil, json: json, cursor: text)
             )
+            events[place].requester = try await requester(of: event, &requesters)
             bytes += json.count + text.utf8.count
         }
         return events

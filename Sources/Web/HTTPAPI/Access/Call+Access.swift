@@ -9,11 +9,19 @@ extension Call {
 
     /// The command with the caller's permissions, which its group checks. Every command of a client goes through here.
     package func signed(_ command: Command) -> Command {
-        var command = self.caller.map { Command(command.content, by: Requester($0.access)) } ?? command
+        var command = command
+        if let access {
+            command = Command(command.content, by: Requester(self.actsFor.map(access.acting) ?? access))
+        }
         if self.backend.configuration.continuesTraces {
             command.traceParent = self.request.header("traceparent").flatMap(TraceParent.init(header:))?.text
         }
         return command
+    }
+
+    /// Whether every member knows what this feature level has added.
+    package func hasFeatureLevel(_ level: UInt32) async -> Bool {
+        await self.backend.status.clusterStatus().featureLevel >= level
     }
 
     /// Checks permissions on this node, not in a group.

@@ -12,6 +12,9 @@ package protocol Gate: AnyObject, Sendable {
     /// - Throws: `Problem`: 401, 403, 429 or 503.
     func admit(_ call: Call, to need: RouteNeed) async throws -> (any Caller)?
 
+    /// What somebody may do now who had these permissions at an earlier request; nil if that cannot be confirmed.
+    func presentAccess(of saved: Access) async -> Access?
+
     /// Called once for each route, when the server starts.
     func auditor(for route: Route) -> Auditor
 

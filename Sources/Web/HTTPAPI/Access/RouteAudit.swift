@@ -7,6 +7,7 @@ package struct RouteAudit: Sendable {
         case sessions
         case resources
         case userTasks
+        case jobs
     }
 
     package let entityType: String
@@ -24,7 +25,7 @@ package struct RouteAudit: Sendable {
     package static let cluster = RouteAudit("RESOURCE", in: .administration)
     package static let resource = RouteAudit("RESOURCE")
     package static let processInstance = RouteAudit("PROCESS_INSTANCE")
-    package static let job = RouteAudit("JOB")
+    package static let job = RouteAudit("JOB", in: .jobs)
     package static let incident = RouteAudit("INCIDENT")
     package static let variable = RouteAudit("VARIABLE")
     package static let batch = RouteAudit("BATCH")

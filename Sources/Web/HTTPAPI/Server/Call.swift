@@ -16,6 +16,8 @@ package struct Call: Sendable {
     package var note: AuditNote?
     /// See `narrowed(to:)`.
     var itemPermission: Permission?
+    /// See `forJob(ofKind:)`.
+    var actsFor: Party?
     /// See `seeingAll`.
     var seesAll = false
     /// What the route `takes`.

@@ -23,6 +23,9 @@ package struct AppendAudit: CommandKind, FieldCoded {
     package mutating func fields<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {
         try visitor.packed("entries", &entries)
         try visitor.field("kept", &kept)
+        // A member of an earlier level could not read the name of that trail.
+        var hasJobs: Bool? = entries.contains { $0.trail == .jobs } ? true : nil
+        try visitor.field("hasJobs", &hasJobs, since: 6)
     }
 
     package var group: GroupID { 1 }

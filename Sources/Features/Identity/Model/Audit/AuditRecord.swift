@@ -3,15 +3,17 @@ package import Identifiers
 package import Records
 package import StateMachine
 
-/// The audit log has three trails. Each has its own chain of hashes and its own capacity, so that a flood of one kind
+/// The audit log has four trails. Each has its own chain of hashes and its own capacity, so that a flood of one kind
 /// of entries evicts none of another.
 package enum AuditTrail: String, SpelledWord, CaseIterable {
     /// Changes of identities and of the cluster.
     case administration = "ADMINISTRATION"
-    /// Deployments, and changes of instances, jobs and tasks.
+    /// Deployments, and changes of instances and tasks.
     case processes = "PROCESSES"
     /// Logins, what users do to their own accounts, and all requests that failed.
     case access = "ACCESS"
+    /// What workers and runners do. Below feature level 6 it goes to `processes`.
+    case jobs = "JOBS"
 }
 
 /// One request, or several of the same kind. Of a request's body it has only the reason for a change.

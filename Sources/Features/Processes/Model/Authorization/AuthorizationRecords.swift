@@ -63,7 +63,8 @@ struct AuthorizationDecided: InsertsRow {
     init(_ row: AuthorizationDecisionRecord) { self.row = row }
 }
 
-/// Who created a batch operation: a model's rules are checked for them at each item. Administrators need no row.
+/// Who created a batch operation: a model's rules are checked for them at each item, and it ends with their
+/// permission.
 package struct BatchAuthorRecord: Hashable, Sendable {
     var operationKey = Key(0)
     var subject = ""
@@ -72,12 +73,16 @@ package struct BatchAuthorRecord: Hashable, Sendable {
     var roles: [String] = []
     /// `Person.entries`, one in each line.
     var person: String?
+    /// All that they might do at that time. It takes the place of the fields above.
+    var saved: SavedAccess?
 
     var access: Access {
+        if let saved { return saved.access }
+        // Without their grants, the check of the operation itself has to do.
         let entries = (person ?? "").split(separator: "\n").map(String.init)
         return Access(
             subject: subject,
-            grants: [.roleMembership: roles, .person: entries],
+            grants: [.roleMembership: roles, .person: entries, .modifyInstance: [Access.everything]],
             userName: userName,
             groups: groups
         )
@@ -96,6 +101,30 @@ extension BatchAuthorRecord: Record {
         try visitor.list("groupIds", &groups)
         try visitor.list("roleIds", &roles)
         try visitor.field("person", &person, since: 4)
+        try visitor.field("access", &saved, since: 6)
+    }
+}
+
+/// Permissions as one value of a row.
+struct SavedAccess: FieldValue {
+    static var columnType: ColumnType { .blob }
+
+    let access: Access
+    var heldBytes: Int { access.grants.values.joined().reduce(256) { $0 + $1.utf8.count } }
+
+    init(_ access: Access) { self.access = access }
+    init(from reader: inout ByteReader) throws { access = try Access(from: &reader) }
+    func write(to writer: inout ByteWriter) { access.write(to: &writer) }
+
+    init(column: inout some ColumnReader) throws {
+        var reader = ByteReader(try column.bytes())
+        try self.init(from: &reader)
+    }
+
+    func write(column: inout some ColumnWriter) throws {
+        var writer = ByteWriter()
+        write(to: &writer)
+        try column.write(blob: writer.bytes)
     }
 }
 
@@ -114,9 +143,11 @@ struct BatchAuthorRemoved: RemovesRow {
 
 extension InstanceAuthorization {
     func noteAuthor(ofBatch key: Key, _ kind: BatchOperationKind) throws {
-        guard let access = transaction.access, !access.isAdministrator,
-            [.cancel, .modify, .migrate].contains(kind)
-        else { return }
+        guard let access = transaction.access else { return }
+        guard transaction.featureLevel < 6 else {
+            return try emit(BatchAuthorNoted(BatchAuthorRecord(operationKey: key, saved: SavedAccess(access))))
+        }
+        guard !access.isAdministrator, [.cancel, .modify, .migrate].contains(kind) else { return }
         let entries = access.person.entries.filter { !$0.contains(where: \.isNewline) }
         let author = BatchAuthorRecord(
             operationKey: key,

@@ -228,6 +228,7 @@ struct InstanceAuthorization: EnginePart, EmitsEvents, UsesTransaction, UsesChan
         isAdHoc: Bool
     ) throws {
         guard let access = restrictedCaller else { return }
+        try protectApprovals(of: instance, from: access)
         let rules = instance.process.model.authorization
         if isAdHoc || rules != nil, rules != target.model.authorization {
             throw Rejection(

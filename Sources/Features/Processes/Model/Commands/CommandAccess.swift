@@ -29,12 +29,17 @@ extension Command.DeleteResource {
 }
 
 extension Command.CreateInstance {
+    /// Start instructions skip steps, as a modification does, and runtime instructions cancel the instance.
     package func authorize(_ access: Access, in state: any GroupState) throws {
         try access.require(tenant: tenantID)
-        switch definition {
-        case .processID(let processID, _): try access.require(.createInstance, on: processID)
-        case .key(let key): try access.require(.createInstance, on: access.process(ofDefinition: key, state))
-        }
+        let processID =
+            switch definition {
+            case .processID(let processID, _): processID
+            case .key(let key): try access.process(ofDefinition: key, state)
+            }
+        try access.require(.createInstance, on: processID)
+        if !startElementIDs.isEmpty { try access.require(.modifyInstance, on: processID) }
+        if !lastElementIDs.isEmpty { try access.require(.cancelInstance, on: processID) }
     }
 }
 

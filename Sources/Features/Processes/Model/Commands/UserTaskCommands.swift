@@ -12,7 +12,10 @@ extension Command {
         Command(AssignUserTask(key: key, assignee: assignee, allowOverride: allowOverride, action: action))
     }
 
-    package static func unassignUserTask(_ key: Key) -> Command { Command(UnassignUserTask(key: key)) }
+    /// - Parameter holder: see `UserTaskRecord.checkIsHeld(by:)`.
+    package static func unassignUserTask(_ key: Key, from holder: String? = nil) -> Command {
+        Command(UnassignUserTask(key: key, holder: holder))
+    }
 
     package static func updateUserTask(_ key: Key, _ change: UserTaskChange, action: String?) -> Command {
         var command = change
@@ -64,6 +67,7 @@ extension Command {
 
     struct UnassignUserTask: Hashable, Sendable {
         var key = Key(0)
+        var holder: String?
     }
 
     /// Nil leaves a field unchanged; an empty string or list clears it.
@@ -116,12 +120,14 @@ extension Command.UnassignUserTask: EngineCommand, FieldCoded {
 
     mutating func fields<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {
         try visitor.field("userTaskKey", &key)
+        try visitor.field("basedOn", &holder, since: 6)
     }
 
     var culprit: Culprit { .key(.userTask, key) }
 
     func execute(in execution: Execution, as request: RequestID) throws -> Answer? {
-        try execution.userTasks.unassignUserTask(key, as: request)
+        try execution.state.userTask(key)?.checkIsHeld(by: holder)
+        return try execution.userTasks.unassignUserTask(key, as: request)
     }
 }
 

@@ -5,6 +5,7 @@ package import Records
 extension EngineEvents {
     static let migrations: [any EventKind.Type] = [
         InstanceMigrated.self, ElementMigrated.self, FlowsMigrated.self, CompensationMigrated.self,
+        CompletedTaskMigrated.self,
     ]
 }
 
@@ -70,6 +71,25 @@ package struct ElementMigrated: EventKind, FieldCoded {
         }
         guard let listener = try state.userTaskChange(of: key)?.jobKey else { return }
         try state.rows(JobRecord.self).update(listener) { $0.elementID = elementID }
+    }
+}
+
+/// A completed user task counts under another id now.
+struct CompletedTaskMigrated: EventKind, FieldCoded {
+    static let number: UInt64 = 879
+    static let since: FeatureLevel = 6
+    static let blank = Self()
+
+    var key = Key(0)
+    var elementID = ""
+
+    mutating func fields<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {
+        try visitor.field("userTaskKey", &key)
+        try visitor.field("elementId", &elementID)
+    }
+
+    func apply(to state: any GroupState) throws {
+        try state.rows(UserTaskRecord.self).update(key) { $0.elementID = elementID }
     }
 }
 

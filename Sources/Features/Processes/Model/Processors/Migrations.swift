@@ -42,6 +42,7 @@ struct Migrations: EnginePart, EmitsEvents, QueuesSteps, UsesTransaction, CallsB
         guard !instance.process.definition.isDryRun else {
             throw Rejection(.invalidState, "Instance \(instance.key) is a dry run, and cannot become a real one")
         }
+        try migrateCompletedTasks(of: instance, by: plan)
         let definition = plan.target.definition
         try layOut(plan.target)
         let recipient = jointRecipient(of: instance, and: definition)

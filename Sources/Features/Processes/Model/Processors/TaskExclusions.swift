@@ -1,4 +1,5 @@
 import BPMNModel
+import Identifiers
 import Records
 
 /// Keeps the requester and other approvers from a task with `thalweg:exclude`. This binds administrators too.
@@ -10,10 +11,8 @@ extension UserTasks {
         guard let rule = active.element[extension: "exclude"] else { return [] }
         let instance = active.instance.record
         var parties = rule["requester"] == "true" ? [instance.startedBy] : []
-        for task in try tasks(named: rule.names("approvers"), in: instance) {
-            let isPending = countsPending && task.state == .completing
-            let change = try isPending ? state.userTaskChange(of: task.elementInstanceKey) : nil
-            parties.append(change?.completedBy ?? task.completedBy)
+        for task in try tasks(named: rule.names("approvers"), seenFrom: active) {
+            parties.append(countsPending ? try completer(of: task) : task.completedBy)
         }
         var seen: Set<Party> = [Party()]
         return parties.filter { seen.insert($0).inserted }
@@ -23,7 +22,7 @@ extension UserTasks {
     /// run in parallel may have been completed since this one was created.
     func checkExclusions(of task: UserTaskRecord, assignee: String? = nil) throws {
         let active = try located(task.elementInstanceKey)
-        let parties = try task.excluded + excluded(at: active, countsPending: true)
+        let parties = try task.excluded + excluded(at: active, countsPending: true) + overtakers(of: task, at: active)
         let found = parties.first { party in
             guard let assignee, transaction.access?.isNamed(assignee) != true else {
                 return transaction.access?.mayBe(party) ?? transaction.caller.mayBe(party)
@@ -40,6 +39,35 @@ extension UserTasks {
             "'\(found.name ?? "")' \(deed), and is excluded from '\(task.name ?? task.elementID)'. "
                 + "Somebody else must complete it"
         )
+    }
+
+    private func completer(of task: UserTaskRecord) throws -> Party {
+        let change = try task.state == .completing ? state.userTaskChange(of: task.elementInstanceKey) : nil
+        return change?.completedBy ?? task.completedBy
+    }
+
+    /// Those who, while this task was open, have completed one that excludes its approver. Otherwise one person could
+    /// give two parallel approvals by beginning with the second.
+    private func overtakers(of task: UserTaskRecord, at active: ActiveElement) throws -> [Party] {
+        guard active.model.namedTasks.contains(task.elementID) else { return [] }
+        let items = try LoopItems(around: active.key, in: self)
+        return try active.model.elements
+            .filter { $0[extension: "exclude"]?.names("approvers").contains(task.elementID) == true }
+            .flatMap { try state.answeredUserTasks(of: active.instance.key, at: $0.id) }
+            .filter { try ($0.completedAt ?? .max) > task.createdAt && items.loop(separating: $0) == nil }
+            .map(completer)
+    }
+
+    /// In a loop, only the tasks of the same item count, unless a task asks for another person in each turn.
+    private func tasks(named ids: [String], seenFrom active: ActiveElement) throws -> [UserTaskRecord] {
+        let all = try tasks(named: ids, in: active.instance.record)
+        guard !all.isEmpty else { return [] }
+        let items = try LoopItems(around: active.key, in: self)
+        let listsItself = ids.contains(active.element.id) || ids.contains("*") && active.element.loop != nil
+        return try all.filter { task in
+            guard let loop = try items.loop(separating: task) else { return true }
+            return listsItself && loop == items.innermost && task.elementID == active.element.id
+        }
     }
 
     /// `*` stands for all tasks of the root instance and of the instances that it has called.

@@ -96,7 +96,7 @@ package struct DeliverEvents: TriggerCommand {
                 taken += 1
                 // Each run would cause the next one.
                 if event.processID == schedule.row.processID { continue }
-                let run = schedule.run(for: event.id, cause: .event, details: event.json)
+                let run = schedule.run(for: event.id, cause: .event, details: event.json, by: event.requester)
                 if event.isStored {
                     _ = try schedule.setAside(run, because: "the event is too large for a variable; see 'eventPath'")
                 } else {

@@ -36,12 +36,22 @@ export const asSomebody = (console, action) => () => (person(console) ? action()
 
 export const backToList = console => console.go(linkTo('tasks', undefined, console.route.query));
 
-export const delegationPath = (console, task) =>
+const delegationPath = (console, task) =>
     `/thalweg/v1/inbox/tasks/${task.userTaskKey}/delegation${inboxQuery(console)}`;
 
+/**
+ * Like `releaseTask`, it is refused if somebody has claimed the task since it was read.
+ * @type {(console: any, task: any, assignee: string, allowUnknown?: boolean) => Promise<any>}
+ */
+export const delegateTask = (console, task, assignee, allowUnknown) =>
+    command('POST', delegationPath(console, task), { assignee, allowUnknown, basedOn: task.assignee ?? '' });
+
+/** @type {(task: any) => Promise<any>} */
+export const releaseTask = ({ userTaskKey, assignee }) =>
+    command('DELETE', `/v2/user-tasks/${userTaskKey}/assignee?basedOn=${encodeURIComponent(assignee ?? '')}`);
+
 function askToDelegate(console, task) {
-    const send = (name, allowUnknown) =>
-        command('POST', delegationPath(console, task), { assignee: name, allowUnknown });
+    const send = (name, allowUnknown) => delegateTask(console, task, name, allowUnknown);
     const finish = () => {
         console.tell(t('tasks.delegated'));
         backToList(console);
@@ -115,7 +125,7 @@ export function taskActions(console, task, allowed, isDelegated) {
     const path = `/v2/user-tasks/${task.userTaskKey}`;
     const assign = () => command('POST', `${path}/assignment`, { assignee: person(console), allowOverride: false });
     const claim = asSomebody(console, () => console.act(assign, t('tasks.claimed')));
-    const release = () => console.act(() => command('DELETE', `${path}/assignee`), t('tasks.released'));
+    const release = () => console.act(() => releaseTask(task), t('tasks.released'));
     const delegate = asSomebody(console, () => askToDelegate(console, task));
     const plan = () => askToPlan(console, task);
     // The task may spell the person's name otherwise. Then only the server knows that it is theirs.

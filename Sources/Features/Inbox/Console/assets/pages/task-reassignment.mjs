@@ -1,13 +1,13 @@
 // Gives all open tasks of an absent person to somebody else.
 
-import { command, Problem, Reader } from '../api.mjs';
+import { Problem, Reader } from '../api.mjs';
 import { h } from '../element.mjs';
 import { askForm } from '../forms.mjs';
 import { problemText } from '../notices.mjs';
 import { dialog } from '../parts.mjs';
 import { tenantNote } from '../tenants.mjs';
 import { t } from '../text.mjs';
-import { delegationPath } from './task-actions.mjs';
+import { delegateTask, releaseTask } from './task-actions.mjs';
 
 /** @typedef {Record<string, any>} Task */
 /** @typedef {{from: string, to: string, tasks: Task[], allowUnknown?: boolean}} Plan an empty `to` unassigns */
@@ -60,9 +60,9 @@ async function reassign(console, { from, to, tasks, allowUnknown }) {
             // Somebody may have claimed it while the earlier ones were moved.
             const current = await new Reader().find(`/v2/user-tasks/${task.userTaskKey}`);
             if (current?.state !== 'CREATED' || !belongsTo(current, from)) reason = t('reassign.moved', { from });
-            else if (to) await command('POST', delegationPath(console, task), { assignee: to, allowUnknown });
+            else if (to) await delegateTask(console, current, to, allowUnknown);
             else if (!hasOtherCandidates(current, from)) reason = t('reassign.no-candidates');
-            else await command('DELETE', `/v2/user-tasks/${task.userTaskKey}/assignee`);
+            else await releaseTask(current);
         } catch (/** @type {any} */ error) {
             if (error.title === 'UNKNOWN_ASSIGNEE' && index === failures.length) return undefined;
             // Without a server, each further task would wait as well.
