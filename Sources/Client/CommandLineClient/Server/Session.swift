@@ -49,7 +49,8 @@ extension Session {
     package func request(_ method: APIRequest.Method, path: String, _ body: JSONValue?, about subject: String)
         -> APIRequest
     {
-        let query = self.connection.tenant.map { "?tenantId=" + $0.percentEncoded } ?? ""
+        let query =
+            self.connection.tenant.map { (path.contains("?") ? "&" : "?") + "tenantId=" + $0.percentEncoded } ?? ""
         var request = APIRequest(method: method, root: APIRequest.ownRoot, path: path + query, subject: subject)
         if let body { request.body = .json(body) }
         request.isForAllTenants = true

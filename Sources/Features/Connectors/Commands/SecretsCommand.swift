@@ -70,7 +70,7 @@ package struct SecretsCommand: AsyncParsableCommand, Noun {
     struct Set: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "set",
-            abstract: "Create or replace a secret.",
+            abstract: "Create a secret, or replace its value. It keeps the limits that you do not name.",
             discussion: """
                 The value is prompted for, or read as one line from standard input. It is never an argument, because \
                 other users can see command lines.
@@ -100,6 +100,9 @@ package struct SecretsCommand: AsyncParsableCommand, Noun {
         )
         var process: [String] = []
 
+        @Option(help: ArgumentHelp("Reset a setting: host or process. Repeatable.", valueName: "option"))
+        var unset: [String] = []
+
         @OptionGroup var common: CommonOptions
 
         private func value() throws -> String {
@@ -115,8 +118,11 @@ package struct SecretsCommand: AsyncParsableCommand, Noun {
         func run() async throws {
             try await self.common.perform { session in
                 var body = JSONFields(texts: ["value": try self.value()])
-                body["hosts"] = .array(self.host.map { .string($0) })
-                body["processes"] = .array(self.process.map { .string($0) })
+                body.set("hosts", toAny: self.host)
+                body.set("processes", toAny: self.process)
+                let settings = [("host", "hosts"), ("process", "processes")]
+                try JSONFields.check(unset: self.unset, among: settings.map(\.0))
+                try body.keep(settings, of: try await session.stored(self.name, in: "secrets"), unset: self.unset)
                 let path = "/secrets/" + self.name.percentEncoded
                 let request = session.request(.put, path: path, body.value, about: "secret \(self.name)")
                 try await session.change(request, saying: "secret \(self.name) saved")

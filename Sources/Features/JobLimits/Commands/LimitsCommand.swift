@@ -34,6 +34,14 @@ package struct LimitsCommand: AsyncParsableCommand {
             }
         }
 
+        func stored(in session: Session) async throws -> JSONValue? {
+            let list = try await session.connection.send(session.request(.get, path: "/job-limits", nil, about: title))
+            return list.member("items")?.arrayValue?.first {
+                $0.text("kind") == (jobType == nil ? "CONNECTION" : "JOB_TYPE")
+                    && $0.text("name") == jobType ?? connection
+            }
+        }
+
         func request(_ method: APIRequest.Method, _ body: JSONValue?, in session: Session) -> APIRequest {
             let path = "\(jobType == nil ? "connections" : "job-types")/\((jobType ?? connection ?? "").percentEncoded)"
             return session.request(method, path: "/job-limits/" + path, body, about: title)
@@ -75,7 +83,7 @@ package struct LimitsCommand: AsyncParsableCommand {
     struct Set: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "set",
-            abstract: "Create or replace a limit.",
+            abstract: "Create a limit, or change the settings that you name.",
             discussion: "Example:\n  thalweg limits set --job-type charge-card --concurrency 5 --rate 100/m"
         )
 
@@ -87,13 +95,22 @@ package struct LimitsCommand: AsyncParsableCommand {
         @Option(help: "The most attempts that start in a period, like 10/s, 600/h or 500/15m.")
         var rate: String?
 
+        @Option(help: ArgumentHelp("Reset a setting: concurrency or rate. Repeatable.", valueName: "option"))
+        var unset: [String] = []
+
         @OptionGroup var common: CommonOptions
 
         func run() async throws {
-            var body = JSONFields(texts: ["rate": rate])
-            body["concurrency"] = concurrency.map { .integer($0) }
-            try await common.perform {
-                try await $0.change(subject.request(.put, body.value, in: $0), saying: "\(subject.title) is set")
+            try await common.perform { session in
+                var body = JSONFields(texts: ["rate": rate])
+                body["concurrency"] = concurrency.map { .integer($0) }
+                let settings = [("concurrency", "concurrency"), ("rate", "rate")]
+                try JSONFields.check(unset: unset, among: settings.map(\.0))
+                try body.keep(settings, of: try await subject.stored(in: session), unset: unset)
+                try await session.change(
+                    subject.request(.put, body.value, in: session),
+                    saying: "\(subject.title) is set"
+                )
             }
         }
     }

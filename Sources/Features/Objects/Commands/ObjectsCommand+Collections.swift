@@ -156,7 +156,7 @@ extension ObjectsCommand {
     struct Configure: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "configure",
-            abstract: "Create a collection, or replace all of its settings.",
+            abstract: "Create a collection, or change the settings that you name.",
             discussion: """
                 Examples:
                   thalweg objects configure orders --index customer.id --keep-versions 5
@@ -171,9 +171,12 @@ extension ObjectsCommand {
         var index: [String] = []
 
         @Option(
-            help: ArgumentHelp("Versions to keep of each object, including the latest: 1 to 100.", valueName: "count")
+            help: ArgumentHelp(
+                "Versions to keep of each object, with the latest: 1 to 100; at first 10.",
+                valueName: "count"
+            )
         )
-        var keepVersions = 10
+        var keepVersions: Int?
 
         @Option(
             help: ArgumentHelp("Delete new objects after this time.", valueName: "duration"),
@@ -189,17 +192,30 @@ extension ObjectsCommand {
         )
         var type: String?
 
+        @Option(
+            help: ArgumentHelp(
+                "Reset a setting: index, keep-versions, time-to-live or type. Repeatable.",
+                valueName: "option"
+            )
+        )
+        var unset: [String] = []
+
         @OptionGroup var common: CommonOptions
 
         func run() async throws {
             try await self.common.perform { session in
                 var body = JSONFields()
-                (body["indexes"], body["keepVersions"]) = (
-                    .array(self.index.map { .string($0) }), .integer(self.keepVersions)
-                )
+                body.set("indexes", toAny: self.index)
+                body["keepVersions"] = self.keepVersions.map { .integer($0) }
                 body["timeToLive"] = self.timeToLive.map { .int($0.milliseconds) }
                 body["type"] = self.type.map { .string($0) }
                 let address = ObjectAddress(collection: self.collection, tenantID: session.connection.tenant)
+                let settings = [
+                    ("index", "indexes"), ("keep-versions", "keepVersions"), ("time-to-live", "timeToLive"),
+                    ("type", "type"),
+                ]
+                try JSONFields.check(unset: self.unset, among: settings.map(\.0))
+                try body.keep(settings, of: try await session.stored(address.request(.get)), unset: self.unset)
                 try await session.change(
                     address.request(.put, body: body),
                     saying: "collection \(self.collection) saved"

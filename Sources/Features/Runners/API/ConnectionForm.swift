@@ -18,14 +18,18 @@ struct ConnectionForm {
     let settings: JSONObject
     let secrets: JSONObject
 
-    init(_ body: RequestObject) throws(Problem) {
+    init(_ body: RequestObject, keeping kept: JSONObject = JSONObject()) throws(Problem) {
         let ofPlugin = try body.string("type").flatMap { PluginManifest.id(in: $0) == nil ? nil : $0 }
         guard let type = try ofPlugin == nil ? body.word("type", of: Self.types) : ofPlugin else {
             throw .invalid("'type' is required. Use one of \(Self.types.joined(separator: ", "))")
         }
         self.type = type
         self.settings = try Self.texts("settings", in: body, shortest: 0)
-        self.secrets = try Self.texts("secrets", in: body, shortest: Self.shortestSecret)
+        var secrets = kept
+        for given in try Self.texts("secrets", in: body, shortest: Self.shortestSecret).members {
+            secrets.set(given.key, given.value)
+        }
+        self.secrets = secrets
         let declared = BuiltInJobs.connectionTypes.first { $0.name == type }
         if let problem = declared?.problem(settings: self.settings, secrets: self.secrets) { throw .invalid(problem) }
     }

@@ -17,7 +17,7 @@ enum ConnectionRoutes {
 
     private static let shape: Shape = [
         "type": .anyOf([.words(ConnectionForm.types), .matching("^[a-z][a-z0-9_]*[.][a-z][A-Za-z0-9_]*$")]),
-        "settings? secrets?": .variables, "processes?": [.text],
+        "settings? secrets?": .variables, "processes? keepSecrets?": [.text],
     ]
 
     static let routes: [Route] = [
@@ -36,7 +36,8 @@ enum ConnectionRoutes {
             audit: .resource,
             takes: shape,
             query: .inTenantBasedOn,
-            note: "With `basedOn`, 409 unless that is its `updatedAt`, or `none` and it is new",
+            note: "With `basedOn`, 409 unless that is its `updatedAt`, or `none` and it is new. "
+                + "`keepSecrets` names stored secrets that stay, if nothing changes where they may go",
             handler: save
         ),
         Route(
@@ -110,7 +111,24 @@ enum ConnectionRoutes {
         row.name = try name(call)
         row.tenantID = tenantID
         let body = try call.object()
-        let form = try ConnectionForm(body)
+        let keptNames = try body.strings("keepSecrets", limit: processLimit) ?? []
+        var (old, kept) = (ConnectionRecord?.none, JSONObject())
+        if !keptNames.isEmpty {
+            try call.authorize { access in
+                try access.require(.updateSystem)
+                try access.require(tenant: tenantID)
+            }
+            let stored = try await stored(row.name, tenantID: tenantID, call)
+            let secrets = try opened(stored, call).objectValue?["secrets"]?.objectValue
+            for name in keptNames {
+                guard let value = secrets?[name] else {
+                    throw Problem.invalid("The connection has no secret \(Problem.quoted(name)) to keep. Give it")
+                }
+                kept.set(name, value)
+            }
+            old = stored
+        }
+        let form = try ConnectionForm(body, keeping: kept)
         try await form.check(asTypeOfPlugin: call)
         var settings = form.settings
         if Database.serverTypes.contains(form.type), settings[ZoneSetting.key] == nil {
@@ -121,6 +139,13 @@ enum ConnectionRoutes {
         row.processes = try body.strings("processes", limit: processLimit) ?? []
         guard row.processes.allSatisfy({ (1...256).contains($0.utf8.count) }) else {
             throw Problem.invalid("The ids in 'processes' must have 1 to 256 bytes")
+        }
+        let given = try body.namedValues("secrets", isRequired: false).map(\.name)
+        if let old, let change = try row.redirection(since: old, givenSecrets: given, keptSecrets: keptNames) {
+            throw Problem.invalid(
+                "A change of '\(change)' could send the secrets elsewhere. Give them again: "
+                    + keptNames.joined(separator: ", ")
+            )
         }
         if !form.secrets.isEmpty {
             row.sealed = try call.secretBox().seal(
@@ -195,7 +220,7 @@ enum ConnectionRoutes {
         var row = ConnectionRecord.blank
         (row.name, row.tenantID, row.type, row.sealed) = (name, tenantID, text("type"), text("sealed"))
         (row.settings, row.processes) = (Array(text("settings").utf8), try list("processes"))
-        row.usedBy = try list("usedBy")
+        (row.usedBy, row.secretNames) = (try list("usedBy"), try list("secretNames"))
         if case .integer(let key) = value("connectionKey") { row.key = Key(key) }
         if case .integer(let time) = value("lastUsedAt") { row.lastUsedAt = GroupTime(time) }
         return row

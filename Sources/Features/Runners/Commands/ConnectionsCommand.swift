@@ -95,9 +95,11 @@ struct ConnectionsCommand: AsyncParsableCommand, Noun {
     struct Set: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "set",
-            abstract: "Create or replace a connection.",
+            abstract: "Create a connection, or change the settings and secrets that you name.",
             discussion: """
                 \(BuiltInJobs.connectionTypes.map { "Type \($0.name) has \($0.summary)" }.joined(separator: "\n"))
+
+                A change that could send the secrets elsewhere needs them again. Another type starts without settings.
 
                 Examples:
                   thalweg connections set shop --setting url=https://shop.example.com/api --setting auth=bearer \
@@ -109,8 +111,8 @@ struct ConnectionsCommand: AsyncParsableCommand, Noun {
         @Argument(help: "The name that jobs refer to.")
         var name: String
 
-        @Option(help: "One of the types above, or that of a plug-in, like acme.api.")
-        var type = "http"
+        @Option(help: "One of the types above, or that of a plug-in, like acme.api. At first http.")
+        var type: String?
 
         @Option(help: ArgumentHelp("A setting that is not secret; repeatable.", valueName: "name=value"))
         var setting: [String] = []
@@ -131,6 +133,9 @@ struct ConnectionsCommand: AsyncParsableCommand, Noun {
         )
         var process: [String] = []
 
+        @Option(help: ArgumentHelp("Remove a setting, a secret or 'process'; repeatable.", valueName: "name"))
+        var unset: [String] = []
+
         @OptionGroup var common: CommonOptions
 
         func validate() throws {
@@ -150,7 +155,7 @@ struct ConnectionsCommand: AsyncParsableCommand, Noun {
 
         func run() async throws {
             try await self.common.perform { session in
-                var (body, settings, secrets) = (JSONFields(texts: ["type": self.type]), JSONFields(), JSONFields())
+                var (body, settings, secrets) = (JSONFields(), JSONFields(), JSONFields())
                 for (name, value) in self.setting.map(Self.split) { settings[name] = .string(value) }
                 for name in self.secret {
                     secrets[name] = .string(try PasswordPrompt.secret("\(name): ", noun: "secret"))
@@ -165,8 +170,20 @@ struct ConnectionsCommand: AsyncParsableCommand, Noun {
                     }
                     secrets[name] = .string(String(decoding: bytes, as: UTF8.self))
                 }
-                (body["settings"], body["secrets"]) = (settings.value, secrets.value)
-                body["processes"] = .array(self.process.map { .string($0) })
+                let stored = try await session.stored(self.name, in: "connections")
+                let type = self.type ?? stored?.text("type") ?? "http"
+                let old = stored?.text("type") == type ? stored : nil
+                let names = old?.member("settings")?.objectValue?.keys ?? []
+                let secretNames = old?.member("secretNames")?.arrayValue?.compactMap(\.stringValue) ?? []
+                try JSONFields.check(unset: self.unset, among: names + secretNames + ["process"])
+                // A name may change from a setting to a secret, or back.
+                let kept = names.filter { secrets[$0] == nil }.map { ($0, $0) }
+                try settings.keep(kept, of: old?.member("settings"), unset: self.unset)
+                let untouched = secretNames.filter { secrets[$0] == nil && settings[$0] == nil }
+                body.set("keepSecrets", toAny: untouched.filter { !self.unset.contains($0) })
+                (body["type"], body["settings"], body["secrets"]) = (.string(type), settings.value, secrets.value)
+                body.set("processes", toAny: self.process)
+                try body.keep([("process", "processes")], of: stored, unset: self.unset)
                 let request = ConnectionsCommand.request(.put, self.name, body: body, in: session)
                 try await session.change(request, saying: "connection \(self.name) saved")
             }

@@ -53,7 +53,7 @@ struct CalendarsCommand: AsyncParsableCommand {
     struct Import: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "import",
-            abstract: "Create or replace a calendar whose holidays are the events of an iCalendar file.",
+            abstract: "Create a calendar, or replace its holidays, with the events of an iCalendar file.",
             discussion: "Example:\n  thalweg calendars import plant closures.ics --workdays MON,TUE,WED,THU,FRI,SAT"
         )
 
@@ -63,20 +63,24 @@ struct CalendarsCommand: AsyncParsableCommand {
         @Argument(help: "The .ics file.", completion: .file())
         var file: String
 
-        @Option(help: ArgumentHelp("The working days of a week, comma-separated.", valueName: "days"))
-        var workdays = "MON,TUE,WED,THU,FRI"
+        @Option(
+            help: ArgumentHelp("The working days of a week, comma-separated. At first MON to FRI.", valueName: "days")
+        )
+        var workdays: String?
 
         @OptionGroup var common: CommonOptions
 
         func run() async throws {
             try await self.common.perform { session in
                 let text = String(decoding: try FileContents.read(self.file, limit: 1 << 20), as: UTF8.self)
-                let days = self.workdays.split(separator: ",").map { JSONValue.string(String($0)) }
-                try await session.save(
-                    .calendar,
-                    self.name,
-                    JSONValue(members: ["workdays": .array(days), "ics": .string(text)])
-                )
+                let stored = try await session.stored(session.request(.get, .calendar, self.name))
+                var definition = stored?.member("definition")?.objectValue ?? JSONObject()
+                _ = definition.remove("holidays")
+                definition.set("ics", .string(text))
+                if let days = self.workdays ?? (stored == nil ? "MON,TUE,WED,THU,FRI" : nil) {
+                    definition.set("workdays", .array(days.split(separator: ",").map { .string(String($0)) }))
+                }
+                try await session.save(.calendar, self.name, .object(definition))
             }
         }
     }

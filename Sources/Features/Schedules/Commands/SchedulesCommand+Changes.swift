@@ -193,10 +193,13 @@ extension SchedulesCommand {
                     given?.filter { !$0.isWhitespace } ?? "whsec_"
                     + Base64.encode((0..<32).map { _ in .random(in: 0...255) })
                 let item = try await session.connection.send(session.request(.get, .schedule, self.name))
-                guard var definition = item.member("definition")?.objectValue, definition["webhook"] != nil else {
+                guard var definition = item.member("definition")?.objectValue,
+                    var webhook = definition["webhook"]?.objectValue
+                else {
                     throw ClientFailure.refused("schedule \(self.name) has no webhook; add one to its definition first")
                 }
-                definition.set("webhook", JSONValue(members: ["secret": .string(secret)]))
+                webhook.set("secret", .string(secret))
+                definition.set("webhook", .object(webhook))
                 guard given == nil else { return try await session.save(.schedule, self.name, .object(definition)) }
                 try await session.connection.send(
                     session.request(.put, .schedule, self.name, body: .object(definition))

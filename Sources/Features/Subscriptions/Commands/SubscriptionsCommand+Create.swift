@@ -7,7 +7,7 @@ extension SubscriptionsCommand {
     struct Create: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "create",
-            abstract: "Create a subscription, or replace its settings.",
+            abstract: "Create a subscription, or change the settings that you name.",
             discussion: """
                 An existing subscription keeps its position. In patterns, * stands for any text.
 
@@ -70,7 +70,20 @@ extension SubscriptionsCommand {
         @Flag(help: "Make an event a dead letter at once after a 4xx response other than 408, 410 and 429.")
         var deadLetterClientErrors = false
 
+        @Option(help: ArgumentHelp("Reset a setting, like filter or webhook. May be repeated.", valueName: "option"))
+        var unset: [String] = []
+
         @OptionGroup var named: Named
+
+        private static let settings = [
+            ("type", "types"), ("source", "source"), ("subject", "subject"), ("filter", "filter"),
+            ("lag-alarm", "lagAlarm"),
+        ]
+        private static let delivery = [
+            ("webhook", "url"), ("concurrency", "concurrency"), ("max-attempts", "maxAttempts"),
+            ("retry-delay", "retryDelay"), ("timeout", "timeout"), ("header", "headers"),
+            ("dead-letter-client-errors", "onClientError"),
+        ]
 
         func run() async throws {
             try await named.common.perform { session in
@@ -78,8 +91,13 @@ extension SubscriptionsCommand {
                     "source": source, "subject": subject, "filter": filter, "from": from?.text, "lagAlarm": lagAlarm,
                     "owner": owner,
                 ])
-                body["types"] = .array(type.map { .string($0) })
-                body["webhook"] = try webhookSettings()
+                try JSONFields.check(unset: unset, among: (Self.settings + Self.delivery).map(\.0))
+                let stored = try await session.stored(named.request(session, .get))
+                body.set("types", toAny: type)
+                try body.keep(Self.settings, of: stored, unset: unset)
+                body["webhook"] = try webhookSettings(
+                    keeping: unset.contains("webhook") ? nil : stored?.member("webhook")
+                )
                 let answer = try await session.connection.send(named.request(session, .put, "", body))
                 for finding in filter.map(FEELChecker.findings(inEventFilter:)) ?? [] {
                     Console.note(TerminalText.sanitized(PlacedFinding(finding, elementID: nil).warning(in: "--filter")))
@@ -93,7 +111,7 @@ extension SubscriptionsCommand {
             }
         }
 
-        private func webhookSettings() throws -> JSONValue? {
+        private func webhookSettings(keeping stored: JSONValue?) throws -> JSONValue? {
             let secret = try secretFile.map { path in
                 String(decoding: try FileContents.read(path, limit: 4_096), as: UTF8.self).filter { !$0.isWhitespace }
             }
@@ -104,8 +122,9 @@ extension SubscriptionsCommand {
             fields["maxAttempts"] = maxAttempts.map { .integer($0) }
             if deadLetterClientErrors { fields["onClientError"] = .string("DEAD_LETTER") }
             if !header.isEmpty { fields["headers"] = try headers() }
+            try fields.keep(Self.delivery, of: stored, unset: unset)
             if fields.isEmpty { return nil }
-            guard webhook != nil else {
+            guard fields["url"] != nil else {
                 throw ClientFailure.usage(
                     "--secret-file, --header, --dead-letter-client-errors, --concurrency, --max-attempts, "
                         + "--retry-delay and --timeout need --webhook"

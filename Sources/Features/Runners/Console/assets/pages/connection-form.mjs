@@ -36,7 +36,7 @@ function declared(type) {
     });
 }
 
-/** The fields of a type, and of whatever else the connection has. Secrets have to be typed again. */
+/** The fields of a type, and of whatever else the connection has. A secret that is left empty is kept. */
 function settingFields(type, { settings = {}, secretNames = [] } = {}) {
     const own = [
         ...Object.keys(settings).map(key => ({ key, isSecret: false })),
@@ -54,7 +54,7 @@ function settingFields(type, { settings = {}, secretNames = [] } = {}) {
             name: `${type} ${isSecret ? 'secrets' : 'settings'} ${key}`,
             label: key,
             value,
-            isOptional: !(isSecret && isGiven),
+            isOptional: true,
             options: choices && [...new Set([...choices, value])].map(choice => [choice, choice || '–']),
             ...(hasLines ? { type: 'lines', rows: 2 } : isSecret && { type: 'password', autocomplete: 'new-password' }),
             isShown: values => (values.type ?? type) === type && isUsed(values[`${type} settings auth`]),
@@ -88,7 +88,10 @@ function bodyOf(type, fields, values, old) {
         return Object.fromEntries([...pairs, ...further.map(([key, value]) => [key.trim(), value])]);
     };
     const processes = resources.listIn(values.processes);
-    return { type, settings: part('settings'), secrets: part('secrets'), processes };
+    const secrets = part('secrets');
+    const isLeft = key => fields.some(field => field.name === `${type} secrets ${key}` && field.isShown(values));
+    const kept = old?.secretNames.filter(key => !Object.hasOwn(secrets, key) && isLeft(key)) ?? [];
+    return { type, settings: part('settings'), secrets, processes, ...(kept.length > 0 && { keepSecrets: kept }) };
 }
 
 function versionOf(connection) {

@@ -38,8 +38,8 @@ export const runnerTexts = {
     'connections.other': ['Type of a plug-in', 'Typ eines Plug-ins'],
     'connections.pairs': ['One NAME=VALUE on each line', 'Ein NAME=WERT je Zeile'],
     'connections.retype': [
-        'Enter its secrets again, so that nobody can redirect a secret without knowing it.',
-        'Geben Sie die Geheimnisse erneut ein, damit niemand eines umleiten kann, ohne es zu kennen.',
+        'A secret that you leave empty is kept. A change that could redirect it needs the secret again.',
+        'Ein leer gelassenes Geheimnis bleibt erhalten. Eine Änderung, die es umleiten könnte, braucht es erneut.',
     ],
     'connections.processes-hint': [
         'The ids of those that may use it, separated by commas. Empty for all.',

@@ -50,7 +50,7 @@ const conditions = {
     ...Object.fromEntries(
         ['startsAt', 'endsAt', 'misfire', 'jitter', 'lateAfter'].map(name => [name, isTimed]),
     ),
-    ...Object.fromEntries(['runner', 'pollEvery', 'path', 'moveTo', 'collection'].map(name => [name, isRemote])),
+    ...Object.fromEntries(['runner', 'pollEvery', 'path', 'moveTo'].map(name => [name, isRemote])),
     calendar: countsDays,
     timeZone: values => isTimed(values) || (countsDays(values) && Boolean(values['declared calendar'])),
     onHoliday: values => values.kind === 'cron' && Boolean(values['declared calendar']),
@@ -152,6 +152,27 @@ export async function declaredInputs(reader, { processDefinitionId, tenantId }, 
     return outline?.source !== undefined || outline?.inputs.length > 0 ? outline.inputs : undefined;
 }
 
+const isRecord = value => Boolean(value) && Object.getPrototypeOf(value) === Object.prototype;
+
+/** Puts back into `edited` what `stored` has, and `untouched` lacks. */
+function restored(edited, untouched, stored) {
+    const entries = Object.entries(stored).flatMap(([name, value]) => {
+        if (untouched[name] === undefined) return edited[name] === undefined ? [[name, value]] : [];
+        const areRecords = [edited[name], untouched[name], value].every(isRecord);
+        return areRecords ? [[name, restored(edited[name], untouched[name], value)]] : [];
+    });
+    return { ...edited, ...Object.fromEntries(entries) };
+}
+
+/** Whatever the form would lose without any input, it has no field for. That stays while the kind does. */
+function keepingUnread(definition, { fields, read }) {
+    const start = Object.fromEntries(fields.filter(Boolean).map(({ name, value }) => [name, value ?? '']));
+    return {
+        fields,
+        read: values => (values.kind === start.kind ? restored(read(values), read(start), definition) : read(values)),
+    };
+}
+
 /**
  * @param {{schema: object, inputs?: object[], triggers: Map<string, object>, suggestions: object}} known
  * @param {(definition?: object) => object} [showTimes] describes the next times of what was entered
@@ -181,7 +202,7 @@ export function definitionForm({ schema, inputs, triggers, suggestions }, defini
         const timing = { processDefinitionId: values.process.trim(), ...settings.read(values) };
         return showTimes(timing[values.kind] && timing);
     };
-    return {
+    return keepingUnread(definition, {
         fields: [
             { name: 'process', label: t('schedules.process'), value: definition.processDefinitionId },
             { name: 'kind', label: t('schedules.when'), options, value: kinds.find(kind => kind in definition) },
@@ -211,7 +232,7 @@ export function definitionForm({ schema, inputs, triggers, suggestions }, defini
                 variables: given instanceof JSONText || Object.keys(given ?? {}).length > 0 ? given : undefined,
             };
         },
-    };
+    });
 }
 
 async function loadKnown(reader, console, { tenantId }, { processDefinitionId, processDefinitionVersion }) {

@@ -65,7 +65,7 @@ const backfilling = (console, schedule) => ({
 
 async function saveSecret(console, schedule, secret) {
     const seen = await exactSchedule(schedule);
-    return saver(console, schedule, seen)({ ...seen.definition, webhook: { secret } });
+    return saver(console, schedule, seen)({ ...seen.definition, webhook: { ...seen.definition.webhook, secret } });
 }
 
 /** For one dead letter, or without a key for all. */
