@@ -729,8 +729,8 @@ let targets: [Target] = [
         named: "InboxFeature",
         .cold,
         uses: [
-            "BPMNModel", "BPMNParsing", "Bundles", "CInboxConsole", "Console", "Encodings", "EventReading",
-            "EventStream", "FeatureKit", "FEEL",
+            "Alarms", "AlarmsFeature", "BPMNModel", "BPMNParsing", "Bundles", "CInboxConsole", "Console", "Encodings",
+            "EventReading", "EventStream", "FeatureKit", "FEEL", "Health",
             "Forms", "Gateway", "HTTPAPI", "HTTPMessages", "Identifiers", "Identity", "IdentityFeature", "Inbox",
             "JSON", "JSONSchema", "Logs", "MailTransport", "Node", "Objects", "ObjectsFeature", "Outcomes",
             "ProcessEngine", "ProcessesFeature", "Records", "StateMachine", "TimeZones", "XMLReading",

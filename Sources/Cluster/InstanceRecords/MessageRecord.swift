@@ -18,6 +18,8 @@ package struct MessageRecord: Hashable, Sendable {
     package var laterProcessIDs: [String]
     /// The requester of the instances that it starts.
     package var sentBy: Party
+    /// Those that have failed while a webhook made its variables. The instances that take it list them.
+    package var failedExpressions: String?
 
     package init(
         key: Key = Key(0),
@@ -77,6 +79,7 @@ extension MessageRecord: Record {
         try visitor.field("publishedKey", &publishedKey)
         try visitor.list("laterProcessIds", &laterProcessIDs)
         try sentBy.fields("sentBy", "sentByKey", &visitor)
+        try visitor.field("failedExpressions", &failedExpressions, since: 6)
     }
 }
 

@@ -1,16 +1,18 @@
+import Identifiers
 import Synchronization
 
 /// Gives the node's services a short time to catch up before history is deleted. Concurrent requests share a round.
 ///
 /// Otherwise a server that was switched off, or whose clock has jumped, would delete events before anything reads them.
 final class ExpiryGate: Sendable {
-    /// A reader that is stuck must not fill the disk.
+    /// A reader that is stuck must not hold up all deletion.
     private static let patience = Duration.seconds(30)
 
     private struct State {
         var started = 0
         var finished = 0
         var task: Task<Void, Never>?
+        var services: [any NodeService] = []
     }
 
     private let state = Mutex(State())
@@ -24,10 +26,20 @@ final class ExpiryGate: Sendable {
                 if !Task.isCancelled { state.withLock { $0.finished = $0.started } }
             }
         }
-        state.withLock { $0.task = task }
+        state.withLock { ($0.task, $0.services) = (task, services) }
     }
 
-    func stop() { state.withLock { $0.task.take() }?.cancel() }
+    func stop() {
+        state.withLock { $0.task.take() }?.cancel()
+        state.withLock { $0.services = [] }
+    }
+
+    /// From which time on some service has not read a group's events; nil if all are done.
+    func unreadSince(in group: GroupID) -> GroupTime? {
+        // Stopped services cannot tell.
+        guard let services = state.withLock({ $0.task == nil ? nil : $0.services }) else { return 0 }
+        return services.compactMap { $0.unreadSince(in: group) }.min()
+    }
 
     /// - Returns: the number of a round that begins after this call.
     func request() -> Int {

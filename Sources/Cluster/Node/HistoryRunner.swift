@@ -19,6 +19,8 @@ final class HistoryRunner: Sendable {
     private static let bytesPerRound = 8 << 20
     /// Short, so that archiving never waits long for it.
     private static let indexingPerRound = Duration.milliseconds(100)
+    /// How much of a group's history may outlive its retention for unread events, unless its size has a limit.
+    private static let unreadBytes: UInt64 = 4 << 30
 
     private struct State {
         var isStopping = false
@@ -29,6 +31,10 @@ final class HistoryRunner: Sendable {
         var generation: UInt64
         /// The partitions that wait for a round of the `ExpiryGate`.
         var expiring: (partitions: [HistoryFolder.Partition], round: Int)?
+        /// The expired partitions that stay for unread events, and when to ask about them again.
+        var spared: (partitions: [HistoryFolder.Partition], until: WallTime)?
+        /// For how many milliseconds they stay each time.
+        var sparing: Int64 = 0
     }
 
     /// `@unchecked Sendable`: used under the lock of `work` alone.
@@ -102,6 +108,7 @@ final class HistoryRunner: Sendable {
         work.withLock { $0 = opened }
         // A partition created after one check does not expire before the next.
         let interval = isFrugal ? 10_000 : min(max(retention.milliseconds, 10_000), 60_000)
+        state.withLock { $0.sparing = interval }
         later(1_000) { $0.inspect(every: interval, isFrugal: isFrugal) }
     }
 
@@ -146,7 +153,8 @@ final class HistoryRunner: Sendable {
             if isFrugal { work.readers.closeIdle() }
             work.wasBusy = false
             if work.indexer.hasWork { wake() }
-            return work.archiver.nextExpiry.map { $0 - GroupTime(by: clock.expiryTime) } ?? interval
+            let spared = state.withLock { $0.spared }.map { $0.until - clock.now } ?? .min
+            return work.archiver.nextExpiry.map { max($0 - GroupTime(by: clock.expiryTime), spared) } ?? interval
         }
         guard let wait else { return }
         if wait <= 0 { wake() }
@@ -206,7 +214,7 @@ final class HistoryRunner: Sendable {
             try moveInstances(archiver, snapshot, now: now)
         } catch let failure as any StorageFailure where failure.isOutOfSpace {
             // Only deleting makes room for these writes.
-            _ = try expire(archiver, groupTime: snapshot.groupTime, readers: readers)
+            _ = try expire(archiver, groupTime: snapshot.groupTime, readers: readers, isDiskFull: true)
             throw failure
         }
         let isExpiring = try expire(archiver, groupTime: snapshot.groupTime, readers: readers)
@@ -214,10 +222,16 @@ final class HistoryRunner: Sendable {
         return try eraser.erase() > 0 || eraser.hasWorkLeft || isExpiring
     }
 
-    /// Deletes expired partitions once the node's services have had their chance to read them.
+    /// Deletes expired partitions once the node's services have had their chance to read them. Those with unread events
+    /// stay while there is room.
     ///
     /// - Returns: whether some still wait.
-    private func expire(_ archiver: HistoryArchiver, groupTime: GroupTime, readers: ReaderPool) throws -> Bool {
+    private func expire(
+        _ archiver: HistoryArchiver,
+        groupTime: GroupTime,
+        readers: ReaderPool,
+        isDiskFull: Bool = false
+    ) throws -> Bool {
         // Not by group time, which stands still in an idle group, and stays ahead after a wrong clock.
         let expiryTime = GroupTime(by: clock.expiryTime)
         let now = max(groupTime, expiryTime)
@@ -225,8 +239,18 @@ final class HistoryRunner: Sendable {
         if let waiting = state.withLock({ $0.expiring }) {
             guard gate.hasFinished(waiting.round) else { return true }
             let announced = Array(due.prefix { waiting.partitions.contains($0) })
-            try archiver.drop(announced, now: now, readers: readers)
-            due.removeFirst(announced.count)
+            // On a full disk nobody could acknowledge the unread events.
+            let room = isDiskFull ? 0 : archiver.byteLimit ?? Self.unreadBytes
+            let gone = try gate.unreadSince(in: group).map {
+                try archiver.dispensable(announced, unreadSince: $0, room: room, now: now)
+            }
+            try archiver.drop(gone ?? announced, now: now, readers: readers)
+            due.removeFirst((gone ?? announced).count)
+            let spared = Array(announced.dropFirst((gone ?? announced).count))
+            state.withLock { $0.spared = spared.isEmpty ? nil : (spared, clock.now + $0.sparing) }
+        }
+        if let spared = state.withLock({ $0.spared }), spared.partitions == due, clock.now < spared.until, !isDiskFull {
+            due = []
         }
         let next = due.isEmpty ? nil : (partitions: due, round: gate.request())
         state.withLock { $0.expiring = next }

@@ -16,6 +16,8 @@ package protocol NodeService: Sendable {
     func run() async
     /// Called before this node deletes expired history, to read what is still needed. Must end when it is cancelled.
     func prepareForExpiry() async
+    /// After `prepareForExpiry`: from which time on a group's events are still unread; nil if none is. Must not block.
+    func unreadSince(in group: GroupID) -> GroupTime?
     /// Called on SIGHUP.
     func reload()
     /// Called before the groups stop. Must not block.
@@ -47,6 +49,7 @@ extension NodeService {
     package func start() {}
     package func run() async {}
     package func prepareForExpiry() async {}
+    package func unreadSince(in group: GroupID) -> GroupTime? { nil }
     package func reload() {}
     package func stop() {}
     package var peerHandlers: [PeerHandler] { [] }

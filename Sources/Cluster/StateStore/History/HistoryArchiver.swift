@@ -200,6 +200,23 @@ package final class HistoryArchiver {
         return self.folder.partitions.filter { $0.end <= time + -self.retention || excess.contains($0) }
     }
 
+    /// Those of the expired partitions that may go although events are unread: the ones before these events, and the
+    /// oldest that exceed `byteLimit`, or that exceed `room` together with the later expired ones.
+    package func dispensable(
+        _ expired: [HistoryFolder.Partition],
+        unreadSince time: GroupTime,
+        room: UInt64,
+        now: GroupTime
+    ) throws -> [HistoryFolder.Partition] {
+        let excess = try self.excess(now: now)
+        var bytes: UInt64 = 0
+        for (place, partition) in expired.enumerated().reversed() {
+            bytes += try self.folder.byteCount(of: partition)
+            if partition.end <= time || bytes > room || excess.contains(partition) { return Array(expired[...place]) }
+        }
+        return []
+    }
+
     /// Deletes the first of the partitions that `expired` has returned.
     package func drop(_ expired: [HistoryFolder.Partition], now: GroupTime, readers: ReaderPool?) throws {
         guard let newest = self.folder.partitions.last, !expired.isEmpty else { return }

@@ -44,6 +44,7 @@ package enum AlarmKind: String, CaseIterable, Sendable {
     case homeMoved = "home-moved"
     case subscriptionLag = "subscription-lag"
     case subscriptionFailing = "subscription-failing"
+    case taskMail = "task-mail"
     case lakeStalled = "lake-stalled"
     case objectStore = "object-store"
     case directoryFailing = "directory-failing"
@@ -70,7 +71,7 @@ package enum AlarmKind: String, CaseIterable, Sendable {
         case .linkDown, .noLeader, .singleCopy, .clockSkew, .clockJump: 5_000
         case .lakeStalled, .objectStore: 5_000
         case .replicaLag, .memoryHigh: 30_000
-        case .runsWaiting, .deadLetters: 2_000
+        case .runsWaiting, .deadLetters, .taskMail: 2_000
         case .timersOverdue, .jobsUnattended, .channelFailing: 60_000
         case .channelsDiffer: 300_000
         case .settingsDiffer, .settingsUnusable: 5_000
@@ -128,6 +129,7 @@ package enum AlarmKind: String, CaseIterable, Sendable {
         case .homeMoved: "Copy the files that runs need, then run 'thalweg runners set-home RUNNER --folder FOLDER'."
         case .subscriptionLag: "Run 'thalweg subscriptions show', and start or repair the subscriber."
         case .subscriptionFailing: "Run 'thalweg subscriptions show', fix the cause, then replay the dead letters."
+        case .taskMail: "Correct the bundle 'thalweg-task-mail', and deploy it. The waiting mails are then sent."
         case .lakeStalled: "Run 'thalweg lake status', and repair the lake's storage before events expire."
         case .objectStore: "Run 'thalweg objects store' on that node, and check the bucket and its credentials."
         case .directoryFailing: "Start the directory server, or correct the 'ldap-' settings. Local users can log in."

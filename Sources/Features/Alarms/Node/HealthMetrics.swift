@@ -157,7 +157,7 @@ extension AlarmKind {
     fileprivate var namesTenant: Bool {
         switch self {
         case .recoveryKitStale: false
-        case .process, .jobsUnattended, .runFailed, .subscriptionLag, .subscriptionFailing: true
+        case .process, .taskMail, .jobsUnattended, .runFailed, .subscriptionLag, .subscriptionFailing: true
         case .runsSkipped, .runOverdue, .runSlow, .runsWaiting, .deadLetters: true
         case .held, .holdUnsaved, .homeMoved, .drillFailed: false
         case .nodeDown, .nodeAway, .linkDown, .siteLost, .quorumLost, .noLeader, .singleCopy, .replicaLag: false

@@ -139,7 +139,11 @@ struct WebhookDelivery {
             _ = try? await call.submitAsNode(NoteFailedExpressions(failures, ofInstance: key))
         }
         let correlation =
-            if let messageName { try await send(messageName, variables) } else { try await start(variables, failures) }
+            if let messageName {
+                try await send(messageName, variables, failures)
+            } else {
+                try await start(variables, failures)
+            }
         scope.set("correlation", correlation)
         if let reply = try expressions.value(of: "responseExpression", in: scope) { return try Self.response(reply) }
         let body = try expressions.value(of: "responseBodyExpression", in: scope) ?? correlation
@@ -182,20 +186,25 @@ struct WebhookDelivery {
         return result.settingInput("variables", to: .object(values))
     }
 
-    private func send(_ name: String, _ variables: VariableDocument) async throws -> JSONValue {
+    private func send(_ name: String, _ variables: VariableDocument, _ failures: ReportedFailures?) async throws
+        -> JSONValue
+    {
+        var failed = failures?.text
+        if failed != nil, await call.backend.status.clusterStatus().featureLevel < 6 { failed = nil }
         if webhook.isSynchronous {
-            let command = Command.CorrelateMessage(
+            var command = Command.CorrelateMessage(
                 name: name,
                 correlationKey: correlationKey,
                 variables: variables,
                 tenantID: tenantID
             )
+            command.failedExpressions = failed
             guard let taken = try await call.submitFurther(Command(command, by: requester)).correlation else {
                 throw Call.unexpectedAnswer(Command.CorrelateMessage.name)
             }
             return correlation(["processInstanceKey": taken.processInstanceKey, "messageKey": taken.key])
         }
-        let command = Command.PublishMessage(
+        var command = Command.PublishMessage(
             name: name,
             correlationKey: correlationKey,
             timeToLiveMilliseconds: webhook.timeToLive ?? 0,
@@ -203,6 +212,7 @@ struct WebhookDelivery {
             variables: variables,
             tenantID: tenantID
         )
+        command.failedExpressions = failed
         do {
             guard case .made(let key, _) = try await call.submitFurther(Command(command, by: requester)) else {
                 throw Call.unexpectedAnswer(Command.PublishMessage.name)

@@ -64,6 +64,8 @@ package struct TaskMailPosition: Record, Hashable {
     package var wishCount: Int64 = 0
     /// Rises whenever a wish is stored.
     package var revision: Int64 = 0
+    /// Changes with the waiting mails.
+    package var mailRevision: Key?
 
     package mutating func fields<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {
         try visitor.field("positionKey", &id)
@@ -71,6 +73,7 @@ package struct TaskMailPosition: Record, Hashable {
         try visitor.field("checkDate", &time)
         try visitor.field("wishCount", &wishCount)
         try visitor.field("revision", &revision)
+        try visitor.field("mailRevision", &mailRevision, since: 6)
     }
 
     package static func stored(in state: any GroupState) throws -> TaskMailPosition {

@@ -7,15 +7,17 @@ extension Module {
     package static let inbox = Module(
         "inbox",
         eventNumbers: 3_800...3_809,
-        records: [TaskNoteRecord.self, TaskResultRecord.self, TaskMailWish.self, TaskMailPosition.self],
+        records: [
+            TaskNoteRecord.self, TaskResultRecord.self, TaskMailWish.self, TaskMailPosition.self, WaitingTaskMail.self,
+        ],
         views: [.taskNote, .taskResult, .taskMailWish],
         events: [
             TaskNoteAdded.self, TaskNoteChanged.self, TaskNoteRemoved.self, TaskResultKept.self, TaskMailWished.self,
-            TaskMailDeclined.self, TaskMailAdvanced.self,
+            TaskMailDeclined.self, TaskMailAdvanced.self, TaskMailPostponed.self, TaskMailSettled.self,
         ],
         commands: [
             SaveTaskDraft.self, DelegateTask.self, TakeBackTask.self, SubmitTask.self, SetTaskMail.self,
-            AdvanceTaskMail.self,
+            AdvanceTaskMail.self, NoteWaitingTaskMail.self,
         ]
     )
 }

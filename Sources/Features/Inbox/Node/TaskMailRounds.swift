@@ -163,21 +163,43 @@ struct TaskMailRounds {
     private func start(_ runs: [(tenantID: String, inputs: JSONObject)], andStore reached: TaskMailPosition)
         async throws
     {
-        var refusals: [String: String] = [:]
-        for (tenantID, inputs) in runs where refusals[tenantID] == nil {
-            let run = Command.CreateInstance(
-                definition: .processID(Self.bundleName, version: nil),
-                variables: try FormRequest.document(inputs),
-                tenantID: tenantID
-            )
-            if case .rejected(let rejection) = try await submit(.createInstance(run)) {
-                refusals[tenantID] = "\(rejection)"
-            }
-        }
-        for (tenantID, reason) in refusals {
-            node.logger.warning("task mail was not sent", metadata: ["tenant": "\(tenantID)", "reason": "\(reason)"])
+        for (tenantID, inputs) in runs {
+            guard let refusal = try await start(inputs, in: tenantID) else { continue }
+            node.logger.warning("task mail was not sent", metadata: ["tenant": "\(tenantID)", "reason": "\(refusal)"])
+            let mail = WaitingTaskMail(tenantID: tenantID, inputs: JSONValue.object(inputs).serialized())
+            if node.groups.clusterLevel >= 6 { _ = try await submit(Command(NoteWaitingTaskMail(mail))) }
         }
         _ = try await submit(Command(AdvanceTaskMail(to: reached)))
+    }
+
+    /// Starts the runs that were refused earlier.
+    ///
+    /// - Returns: how many still wait, and why the first does; nil if none.
+    func retry(_ mails: [WaitingTaskMail]) async throws -> String? {
+        var refusals: [String] = []
+        for mail in mails {
+            try Task.checkCancellation()
+            // Not cancelled half-way, or it would be sent again.
+            let refusal = try await Task { () -> String? in
+                let inputs = try JSONParser.parse(mail.inputs).objectValue ?? JSONObject()
+                if let refusal = try await start(inputs, in: mail.tenantID) { return refusal }
+                _ = try await submit(Command(NoteWaitingTaskMail(mail)))
+                return nil
+            }.value
+            if let refusal { refusals.append("In tenant '\(mail.tenantID)': \(refusal)") }
+        }
+        return refusals.first.map { "Mails about tasks wait for '\(Self.bundleName)': \(refusals.count). \($0)" }
+    }
+
+    /// - Returns: why the bundle refuses it. A tenant without the bundle sends no mail, which is no refusal.
+    private func start(_ inputs: JSONObject, in tenantID: String) async throws -> String? {
+        let run = Command.CreateInstance(
+            definition: .processID(Self.bundleName, version: nil),
+            variables: try FormRequest.document(inputs),
+            tenantID: tenantID
+        )
+        guard case .rejected(let rejection) = try await submit(.createInstance(run)) else { return nil }
+        return rejection.code == .notFound ? nil : rejection.reason
     }
 
     private func submit(_ command: Command) async throws -> Answer {

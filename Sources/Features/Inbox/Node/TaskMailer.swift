@@ -1,5 +1,8 @@
+import Alarms
+import AlarmsFeature
 import EventReading
 import Gateway
+import Health
 import Identifiers
 import IdentityFeature
 import Inbox
@@ -18,6 +21,7 @@ final class TaskMailer: NodeService {
     private let neighbours = Mutex<(services: Services, gate: Gatekeeper?)?>(nil)
     /// Nil while this node does not lead.
     private let stored = Mutex<(position: TaskMailPosition, wishes: [TaskMailWish])?>(nil)
+    fileprivate let waiting = Mutex<[WaitingTaskMail]>([])
     private let changes = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
 
     init(_ node: NodeContext) { self.node = node }
@@ -68,9 +72,15 @@ final class TaskMailer: NodeService {
             wishes: wishes,
             at: position
         )
+        func report(_ text: String?) {
+            let finding = text.map { AlarmKind.taskMail.finding(.warning, "task-mail", $0) }
+            services[(any HealthGateway).self]?.report(finding, by: AlarmKind.taskMail.rawValue)
+        }
+        defer { report(nil) }
         while !Task.isCancelled {
             do {
                 guard try await rounds.next() else { continue }
+                report(try await rounds.retry(waiting.withLock { $0 }))
             } catch {
                 guard !Task.isCancelled else { return }
                 node.logger.warning("cannot tell people of their tasks", metadata: ["error": "\(error)"])
@@ -82,6 +92,8 @@ final class TaskMailer: NodeService {
 
 /// Hands the mailer the position, and the wishes whenever they have changed.
 private final class WishObserver: StateObserver {
+    private static let mailsPerRound = 1_000
+
     private let mailer: TaskMailer
     private var term: Term?
     private var index = LogIndex.zero
@@ -108,6 +120,10 @@ private final class WishObserver: StateObserver {
         let wishes =
             position.revision == known?.revision
             ? nil : try state.rows(TaskMailWish.self).scan(limit: SetTaskMail.wishLimit)
+        if known == nil || position.mailRevision != known?.mailRevision {
+            let mails = try state.rows(WaitingTaskMail.self).scan(limit: Self.mailsPerRound)
+            mailer.waiting.withLock { $0 = mails }
+        }
         mailer.lead(at: position, wishes: wishes)
         known = position
     }

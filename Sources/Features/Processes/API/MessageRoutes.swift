@@ -32,6 +32,7 @@ enum MessageRoutes {
         Route.search("/v2/message-subscriptions/search", .messageSubscription, needs: .login),
         Route.search("/v2/correlated-message-subscriptions/search", .correlatedSubscription, needs: .login),
         Route.search("/thalweg/v1/message-lookups/search", .messageLookup, needs: .login),
+        Route.search("/thalweg/v1/buffered-messages/search", .bufferedMessage, needs: .oneOf([.readInstance])),
     ]
 
     @Sendable

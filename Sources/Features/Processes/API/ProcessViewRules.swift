@@ -16,6 +16,8 @@ enum ProcessViewRules {
     private static let others: [ViewRule] = [
         ViewRule(.processDefinition) { processes(.readDefinition, $0) },
         ViewRule(.retiredDefinition) { processes(.readDefinition, $0) },
+        // A message belongs to no process.
+        ViewRule(.bufferedMessage) { $0.all(if: $0.access.allows(.readInstance)) },
         ViewRule(.file, needs: .readResource, on: "resourceId"),
         ViewRule(.resourceVersion, needs: .readResource, on: "resourceId"),
         ViewRule(.userTask) { viewer in

@@ -9,7 +9,10 @@ struct PlanOptions: ParsableArguments {
     @Flag(name: .customLong("prune"), help: "Remove what this project made and no longer has, unless it is needed.")
     var prunes = false
 
-    @Flag(name: .customLong("discard-unread"), help: "With --prune: also remove subscriptions with unread events.")
+    @Flag(
+        name: .customLong("discard-unread"),
+        help: "With --prune: also remove what has unread events or waiting messages."
+    )
     var discardsUnread = false
 
     @Flag(name: .customLong("adopt"), help: "Make all that the folder has this project's own, whoever made it.")

@@ -70,7 +70,15 @@ struct Pruning {
                 ?? usage.reasons[leftover.id]
             var next = try await change(of: leftover, keptBecause: reason, isLasting: lasting[leftover.id] != nil)
             if case .retire = next.work, let handover {
-                next.warnings = handover.warnings(isRunning: isRunning, awaited: usage.started[leftover.id])
+                if isRunning, let obstacle = try await handover.obstacle(in: inventory) {
+                    guard mode == .discardingUnread else {
+                        throw ClientFailure.refused(
+                            "\(obstacle); prune when it has handled them, or add --discard-unread"
+                        )
+                    }
+                    next.warnings.append(obstacle)
+                }
+                if let awaited = usage.started[leftover.id] { next.warnings.append(handover.warning(of: awaited)) }
             }
             changes.append(next)
         }
@@ -83,7 +91,12 @@ struct Pruning {
             let processes = ids.filter { $0.kind == ItemID.process }
             guard let first = processes.first else { return nil }
             let events = Needs(ofFile: resource.stored.content, first).startedBy
-            return Handover.File(path: resource.path, events: events, deployed: processes.map(inventory.item))
+            return Handover.File(
+                path: resource.path,
+                processes: processes,
+                events: events,
+                deployed: processes.map(inventory.item)
+            )
         }
         var found: [ItemID: Handover] = [:]
         for leftover in leftovers where leftover.id.kind == ItemID.process {

@@ -158,7 +158,9 @@ struct Tenant {
             case .jobTypeLimit: "/job-limits/job-types"
             default: "/" + setting.kind.section
             }
-        var request = session.request(method, path: collection + name, body, about: subject)
+        // The plan has decided about unread events.
+        let query = method == .delete && setting.kind == .subscription ? "?discardUnread=true" : ""
+        var request = session.request(method, path: collection + name + query, body, about: subject)
         if setting.kind == .variable {
             let path = "/cluster-variables/tenants/\(id.percentEncoded)\(method == .post ? "" : name)"
             request = APIRequest(method: method, path: path, body: request.body, subject: subject)

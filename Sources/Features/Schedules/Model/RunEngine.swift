@@ -83,6 +83,8 @@ package struct RunMessage: Hashable, Sendable {
     let timeToLive: Int64
     /// Has its variables and its tenant.
     let order: StartOrder
+    /// The schedule that keeps it as a dead letter if nobody takes it.
+    var keptBy: Key?
 }
 
 /// A message as schedules see it.

@@ -10,18 +10,25 @@ import Subscriptions
 struct SubscriptionCursor {
     let epoch: Key
     let position: EventCursor
+    /// The replayed dead letter that came with it.
+    var letter: Key?
 
     init(_ position: EventCursor, of row: EventSubscriptionRecord) { (epoch, self.position) = (row.epoch, position) }
 
     init?(_ text: String) {
-        let parts = text.split(separator: "-", maxSplits: 1)
+        let halves = text.split(separator: "~", maxSplits: 1, omittingEmptySubsequences: false)
+        if halves.count == 2 {
+            guard let number = Int64(halves[1]) else { return nil }
+            letter = Key(number)
+        }
+        let parts = halves[0].split(separator: "-", maxSplits: 1)
         guard parts.count == 2, let number = Int64(parts[0]), let position = EventCursor(String(parts[1])) else {
             return nil
         }
         (epoch, self.position) = (Key(number), position)
     }
 
-    var text: String { "\(epoch.rawValue)-\(position.text)" }
+    var text: String { "\(epoch.rawValue)-\(position.text)" + (letter.map { "~\($0.rawValue)" } ?? "") }
 }
 
 extension Call {
@@ -43,6 +50,11 @@ extension Call {
             throw Self.unexpectedAnswer(type(of: command).name)
         }
         return row
+    }
+
+    func deliveryContext() throws(Problem) -> DeliveryContext {
+        guard let dispatcher = services[Dispatcher.self] else { throw .unsupported("Subscriptions") }
+        return dispatcher.context(with: services)
     }
 
     func eventReader() throws(Problem) -> EventReader {

@@ -4,6 +4,7 @@ import HTTPAPI
 import HTTPMessages
 import Identifiers
 import JSON
+import OutboundHTTP
 import StateMachine
 import Subscriptions
 
@@ -72,9 +73,11 @@ enum ConsumerRoutes {
             let detail = "The cursor is from a history that a restore has given up. Continue without it"
             throw Problem(status: 409, title: "INVALID_STATE", detail: detail)
         }
-        return try await call.subscription(
+        let row = try await call.subscription(
             AcknowledgeEvents(address, epoch: cursor.epoch, cursor: cursor.position.text)
         )
+        if let letter = cursor.letter { try await call.acknowledge(letter: letter, of: row) }
+        return row
     }
 
     private static func feed(of row: EventSubscriptionRecord, _ call: Call) throws -> SubscriptionFeed {
@@ -86,6 +89,7 @@ enum ConsumerRoutes {
     }
 
     private static func problem(_ error: any Error) -> any Error {
+        if let failure = error as? DeliveryFailure { return Problem.forbidden("Cannot deliver: \(failure.reason)") }
         guard let error = error as? EventStreamError else { return error }
         var problem = error.problem
         if case .expired = error { problem.detail = EventSubscriptionRecord.expiryAdvice }
@@ -99,6 +103,11 @@ enum ConsumerRoutes {
         let wait = Duration.milliseconds(try body.integer("wait", in: waits) ?? 0)
         let row = try await subscription(call, acknowledging: body.string("acknowledge").map(cursor))
         let (feed, start, access) = (try feed(of: row, call), row.position ?? EventCursor(), call.access)
+        if let (key, event) = try await call.replayedLetter(of: row) {
+            var end = SubscriptionCursor(start, of: row)
+            end.letter = key
+            return response(SubscriptionFeed.Page(events: [event], cursor: start, hasMore: true), end)
+        }
         let read: @Sendable () async -> Result<SubscriptionFeed.Page, any Error> = {
             do {
                 return .success(try await feed.read(after: start, as: access, limit: limit, wait: wait))
@@ -106,13 +115,17 @@ enum ConsumerRoutes {
                 return .failure(problem(error))
             }
         }
-        let page = try (wait > .zero ? await call.waiting(read) : await read()).get()
+        let found = try (wait > .zero ? await call.waiting(read) : await read()).get()
+        let page = try await call.settingAsideFailures(of: found, row)
         let end = SubscriptionCursor(page.cursor, of: row)
         // Clients need not acknowledge an empty response, and what it has passed must not count as waiting.
-        if page.events.isEmpty, page.hasMore || page.cursor.lead(over: start) >= idleLead {
+        if page.events.isEmpty, page.hasMore || !found.events.isEmpty || page.cursor.lead(over: start) >= idleLead {
             _ = try await subscription(call, acknowledging: end)
         }
+        return response(page, end)
+    }
 
+    private static func response(_ page: SubscriptionFeed.Page, _ end: SubscriptionCursor) -> Response {
         var writer = JSONWriter(capacity: page.events.reduce(256) { $0 + $1.byteCount })
         writer.beginObject()
         writer.array("events", page.events) { writer, event in event.write(to: &writer) }
@@ -139,7 +152,9 @@ enum ConsumerRoutes {
         return .events { [row] write in
             var (cursor, page, checkedAt) = (start, first, ContinuousClock.now)
             // An error just ends the stream. The client receives it when it reconnects.
-            while await call.isStillAdmitted(), await write.send(messages(page, after: cursor, of: row)) {
+            while await call.isStillAdmitted(), let rest = try? await call.settingAsideFailures(of: page, row),
+                await write.send(messages(rest, after: cursor, of: row))
+            {
                 cursor = page.cursor
                 guard !Task.isCancelled,
                     let next = try? await feed.read(after: cursor, as: call.access, limit: 500, wait: heartbeat)

@@ -66,10 +66,16 @@ enum SubscriptionRoutes {
         ) {
             .json(await item(try await $0.subscription(ReadSubscription($0.subscriptionAddress(), .settings)), $0))
         },
-        Route(.DELETE, one, "Delete a subscription", needs: .eventReader, audit: .resource, query: .inTenant) {
-            _ = try await $0.subscriptions(ChangeSubscription($0.subscriptionAddress(), .delete))
-            return .done()
-        },
+        Route(
+            .DELETE,
+            one,
+            "Delete a subscription",
+            needs: .eventReader,
+            audit: .resource,
+            query: Shape.inTenant.and(["discardUnread?": .boolean]),
+            note: "409 if it has unread events or dead letters, unless `discardUnread` is true",
+            handler: delete
+        ),
         change("pause", "Pause a subscription", .pause),
         change("resumption", "Resume a subscription", .resume),
         Route(
@@ -106,7 +112,7 @@ enum SubscriptionRoutes {
         Route(
             .GET,
             "\(one)/dead-letters",
-            "List the events that a webhook has not accepted",
+            "List a subscription's dead letters",
             needs: .eventReader,
             audit: .resource,
             query: .inTenant,
@@ -151,6 +157,30 @@ enum SubscriptionRoutes {
             var command = ChangeSubscription(try call.subscriptionAddress(), action)
             command.letter = try call.object(isRequired: false).key("deadLetterKey")
             return .json(JSONValue(members: ["count": .int(try await call.subscriptions(command).changed)]))
+        }
+    }
+
+    @Sendable
+    private static func delete(_ call: Call) async throws -> Response {
+        let address = try call.subscriptionAddress()
+        if try !call.flag("discardUnread", default: false) {
+            let row = try await call.subscription(ReadSubscription(address, .settings))
+            if row.scheduleKey == nil, let held = try await holdings(of: row, call.deliveryContext()) {
+                let detail = "The subscription '\(address.name)' \(held), or delete it with --discard-unread"
+                throw Problem(status: 409, title: "INVALID_STATE", detail: detail)
+            }
+        }
+        _ = try await call.subscriptions(ChangeSubscription(address, .delete))
+        return .done()
+    }
+
+    /// What would be lost with a subscription, and what to do about it.
+    private static func holdings(of row: EventSubscriptionRecord, _ context: DeliveryContext) async -> String? {
+        if row.deadLetters > 0 { return "has dead letters: \(row.deadLetters). Replay or discard them first" }
+        do {
+            return try await context.passUnwanted(of: row).map { _ in "has unread events. Have them delivered first" }
+        } catch {
+            return "may have unread events, which cannot be read now. See 'thalweg subscriptions show'"
         }
     }
 
@@ -236,7 +266,7 @@ enum SubscriptionRoutes {
         do {
             if let cursor = row.position {
                 let feed = try SubscriptionFeed(row, reader: call.eventReader())
-                let page = try await feed.read(after: cursor, as: call.access, limit: 100)
+                let page = try await feed.look(after: cursor, as: call.access, limit: 100)
                 let now = Int64(Date().timeIntervalSince1970 * 1_000)
                 let isKnown = !page.events.isEmpty || !page.hasMore && page.unavailableGroups.isEmpty
                 // 0 means that nothing waits, even if the clocks differ.

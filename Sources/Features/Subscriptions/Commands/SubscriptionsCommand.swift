@@ -111,7 +111,7 @@ struct SubscriptionsCommand: AsyncParsableCommand {
     struct Pause: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "pause",
-            abstract: "Stop deliveries. Events wait, within their retention.",
+            abstract: "Stop deliveries. Events wait.",
             discussion: "Example:\n  thalweg subscriptions pause erp"
         )
 
@@ -135,7 +135,7 @@ struct SubscriptionsCommand: AsyncParsableCommand {
     struct DeadLetters: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "dead-letters",
-            abstract: "List the events that a webhook has not accepted.",
+            abstract: "List the events that a webhook has not accepted, or on which the filter has failed.",
             discussion: "Example:\n  thalweg subscriptions dead-letters erp"
         )
 
@@ -207,36 +207,17 @@ struct SubscriptionsCommand: AsyncParsableCommand {
     struct Delete: AsyncParsableCommand {
         static let configuration = CommandConfiguration(
             commandName: "delete",
-            abstract: "Delete a subscription, with its unread events and dead letters.",
+            abstract: "Delete a subscription that has no unread events and no dead letters.",
             discussion: "Example:\n  thalweg subscriptions delete audit"
         )
 
         @OptionGroup var named: Named
 
-        func run() async throws {
-            try await named.common.perform { session in
-                let item = try? await session.connection.send(named.request(session, .get))
-                _ = try await session.connection.send(named.request(session, .delete))
-                let result = "subscription \(named.name) is deleted"
-                let note = item.flatMap(Self.losses)
-                try session.show(JSONFields(texts: ["result": result, "note": note]).value) {
-                    [result, note].compactMap { $0 }.map(TerminalText.sanitized)
-                }
-            }
-        }
+        @Flag(help: "Delete it with its unread events and dead letters.")
+        var discardUnread = false
 
-        /// What went with a subscription; nil if nothing.
-        private static func losses(of item: JSONValue) -> String? {
-            var parts: [String] = []
-            if let lag = item.member("lagSeconds")?.int64Value, lag > 0 {
-                parts.append("its unread events, of which the oldest had waited for \(lag) s")
-            } else if item.member("lagSeconds")?.int64Value == nil {
-                parts.append("any events that it had not read")
-            }
-            if let count = item.member("deadLetters")?.int64Value, count > 0 {
-                parts.append(count == 1 ? "1 dead letter" : "\(count) dead letters")
-            }
-            return parts.isEmpty ? nil : "Dropped: \(parts.joined(separator: ", and "))."
+        func run() async throws {
+            try await named.change(.delete, discardUnread ? "?discardUnread=true" : "", to: "deleted")
         }
     }
 }

@@ -64,6 +64,10 @@ package struct SaveSubscription: SubscriptionCommand {
             row.setOwner(transaction.access)
         }
         if let owner { (row.owner, row.ownerAccountKey) = (owner, ownerAccountKey) }
+        // With another selection, the events that wait for a lost permission would tell what they contain.
+        if earlier == nil || owner != nil || !row.settings.selectsLike(settings) {
+            row.forgetGrants(in: transaction)
+        }
         row.settings = settings
         row.secret = settings.webhookURL == nil ? nil : keepsSecret ? row.secret ?? secret : secret
         if settings.webhookURL != nil, let owner = row.owner, owner.hasPrefix("oidc:") {
@@ -169,7 +173,7 @@ package struct ChangeSubscription: SubscriptionCommand {
                 letter.isQueued = true
                 try transaction.emit(DeadLetterSaved(letter))
             } else {
-                try transaction.emit(DeadLetterRemoved(letter.key))
+                try transaction.remove(letter)
             }
         }
         transaction.work += letters.count / 4

@@ -2,7 +2,7 @@ package import Identifiers
 package import Records
 package import StateMachine
 
-/// An event that a webhook has not accepted. It names the event's position in the stream, and does not copy its data.
+/// An event that a webhook has not accepted, or on which the filter has failed.
 package struct DeadLetterRecord: Hashable, Sendable {
     package var key = Key(0)
     package var subscriptionKey = Key(0)
@@ -19,6 +19,8 @@ package struct DeadLetterRecord: Hashable, Sendable {
     package var failedAt: GroupTime = 0
     /// Whether it waits for another attempt.
     package var isQueued = false
+    /// True if a `DeadLetterCopy` has its event. Otherwise that is only in the stream.
+    package var hasCopy: Bool?
 }
 
 extension DeadLetterRecord: Record {
@@ -36,6 +38,11 @@ extension DeadLetterRecord: Record {
     package var id: Key { key }
 
     package mutating func fields<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {
+        try firstFields(&visitor)
+        try visitor.field("hasCopy", &hasCopy, since: 6)
+    }
+
+    mutating func firstFields<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {
         try visitor.field("deadLetterKey", &key)
         try visitor.field("subscriptionKey", &subscriptionKey)
         try visitor.field("groupId", &group)
@@ -104,20 +111,29 @@ package struct NoteDeadLetter: SubscriptionCommand {
 
     package mutating func fields<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {
         try target.fields(&visitor)
-        try letter.fields(&visitor)
+        try letter.firstFields(&visitor)
         try visitor.field("isDelivered", &isDelivered)
     }
 
     package func execute(in transaction: Transaction, as request: RequestID) throws -> Answer? {
+        try note(in: transaction, copy: nil)
+    }
+
+    func note(in transaction: Transaction, copy: DeadLetterCopy?) throws -> Answer? {
         let state = transaction.state
         guard try subscription(in: state).key == letter.subscriptionKey else { throw notFound }
         let values: [IndexValue] = [.key(letter.subscriptionKey), .text(letter.eventID), .text(letter.source)]
         let known = try state.rows(DeadLetterRecord.self).scan(DeadLetterRecord.ofEvent, values, limit: 1).first
         if isDelivered {
-            if let known { try transaction.emit(DeadLetterRemoved(known.key)) }
+            if let known { try transaction.remove(known) }
         } else if known != nil || letter.key == Key(0) {
             var row = letter
             (row.key, row.failedAt, row.isQueued) = (known?.key ?? transaction.newKey(), transaction.now, false)
+            row.hasCopy = known?.hasCopy
+            if var copy, row.hasCopy != true {
+                (copy.id, row.hasCopy) = (row.key, true)
+                try transaction.emit(DeadLetterCopied(copy))
+            }
             try transaction.emit(DeadLetterSaved(row))
         }
         var row = try subscription(in: state)

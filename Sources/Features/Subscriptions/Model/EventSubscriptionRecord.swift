@@ -30,6 +30,8 @@ package struct EventSubscriptionRecord: Hashable, Sendable {
     package var deadLetters: Int64 = 0
     /// When its trigger was removed. It still delivers the events up to then, and is then deleted.
     package var endsAt: GroupTime?
+    /// Which events its owner has been allowed to read, as the text of `ReadingGrants`.
+    var ownerGrants: String?
 
     /// Whether clients fetch its events, as opposed to a node delivering them.
     package var isPulled: Bool { settings.webhookURL == nil && scheduleKey == nil }
@@ -67,6 +69,7 @@ extension EventSubscriptionRecord: Record {
         try visitor.field("ownerAccountKey", &ownerAccountKey, since: 3)
         try settings.addedFields(&visitor)
         try visitor.field("endDate", &endsAt, since: 5)
+        try visitor.field("ownerGrants", &ownerGrants, since: 6)
     }
 }
 

@@ -102,10 +102,14 @@ extension Transaction {
             return
         }
         var row = try known ?? newSubscription(address)
+        let isSameFeed = row.settings.selectsLike(settings) && row.owner == access?.subject
         (row.settings, row.scheduleKey) = (settings, key)
+        // What waits for a lost permission goes on waiting.
+        if isSameFeed, row.savedAccess.first != access, featureLevel >= 6 { row.ownerGrants = row.formerGrants.text }
         row.endsAt = nil
         row.setOwner(access)
         row.savedAccess = access.map { [$0] } ?? []
+        if !isSameFeed { row.ownerGrants = nil }
         if row != known { try save(&row) }
     }
 }

@@ -27,6 +27,10 @@ package struct SubscriptionSettings: Hashable, Sendable {
 
     package init() {}
 
+    func selectsLike(_ other: Self) -> Bool {
+        (types, source, subject, filter) == (other.types, other.source, other.subject, other.filter)
+    }
+
     mutating func fields<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {
         try visitor.list("types", &types)
         try visitor.field("source", &source)
@@ -49,10 +53,17 @@ package struct SubscriptionSettings: Hashable, Sendable {
 
 /// Decides which events a subscription wants.
 package struct EventFilter: Sendable {
+    package enum Verdict: Equatable, Sendable {
+        case wanted, unwanted
+        /// The condition cannot tell.
+        case failed(String)
+    }
+
     package static let typeLimit = 50
     private static let patternBytes = 256
     private static let conditionBytes = 4_096
-    private static let stepLimit = 10_000
+    private static let stepLimit = 100_000
+    private static let absence = "No context entry found with key '"
 
     private let types: [[UInt8]]
     private let source: [UInt8]?
@@ -89,16 +100,50 @@ package struct EventFilter: Sendable {
     package func names(type: String) -> Bool { types.contains { Self.matches(type, $0) } }
 
     /// - Parameter json: the whole event, which only a FEEL condition needs.
-    package func matches(_ event: CloudEvent, json: () -> [UInt8]) -> Bool {
-        guard types.isEmpty || names(type: event.type) else { return false }
-        if let source, !Self.matches(event.source, source) { return false }
-        if let subject, event.subject.map({ Self.matches($0, subject) }) != true { return false }
-        guard let condition else { return true }
-        let parsed = try? JSONParser.parse(json(), limits: JSONLimits(depth: JSONLimits.deepest))
-        guard case .context(let attributes)? = parsed.map(VariableConversion.value) else { return false }
+    package func verdict(on event: CloudEvent, json: () -> [UInt8]) -> Verdict {
+        guard types.isEmpty || names(type: event.type) else { return .unwanted }
+        if let source, !Self.matches(event.source, source) { return .unwanted }
+        if let subject, event.subject.map({ Self.matches($0, subject) }) != true { return .unwanted }
+        guard let condition else { return .wanted }
+        do {
+            return try Self.verdict(of: condition, on: event, json())
+        } catch {
+            return Self.failure("\(error)")
+        }
+    }
+
+    private static func failure(_ reason: String) -> Verdict {
+        .failed("the filter has failed: " + String(reason.unicodeScalars.prefix(300)))
+    }
+
+    /// An event that only lacks a member is unwanted. One whose values the condition cannot handle is a failure.
+    private static func verdict(of condition: FEELExpression, on event: CloudEvent, _ json: [UInt8]) throws -> Verdict {
+        var object =
+            try JSONParser.parse(json, limits: JSONLimits(depth: JSONLimits.deepest)).objectValue ?? JSONObject()
+        // The null that stands for a large value is taken out, so that reading it leaves a trace.
+        var cut: [String] = []
+        if !event.isPublished, var data = object["data"]?.objectValue, data["isTruncated"] == .bool(true) {
+            cut = ["value", "result"].filter { data.remove($0) != nil }
+            object.set("data", .object(data))
+        }
+        guard case .context(let attributes) = VariableConversion.value(of: .object(object)) else { return .unwanted }
         // With the event's own time, the verdict is the same whenever the event is read.
-        let environment = FEELEnvironment(nowEpochMilliseconds: event.time.rawValue, stepLimit: Self.stepLimit)
-        return (try? condition.evaluate(attributes, environment: environment))?.value == .boolean(true)
+        var environment = FEELEnvironment(nowEpochMilliseconds: event.time.rawValue, stepLimit: stepLimit + json.count)
+        let result = try condition.evaluate(attributes, environment: environment)
+        if let name = cut.first(where: { result.warnings.contains("\(absence)\($0)'") }) {
+            return failure("'data.\(name)' has more than \(EventSink.valueLimit >> 10) KiB, and is not in the event")
+        }
+        if result.value == .boolean(true) { return .wanted }
+        if let error = result.failures.first(where: { $0.kind == .error }) { return failure(error.reason) }
+        guard result.value == .boolean(false) || result.value == .null else {
+            return failure("its result is neither true nor false")
+        }
+        guard result.errorCount > 0 else { return .unwanted }
+        // An `if`, a `some` or a list's filter may have taken an error for false.
+        environment.findsDoubts = true
+        let doubts = try condition.evaluate(attributes, environment: environment).doubts
+        let error = doubts.first { !$0.isHandled && [.typeMismatch, .failedExpression].contains($0.kind) }
+        return error.map { failure($0.reason) } ?? .unwanted
     }
 
     /// `*` stands for any text. Only the last one is ever tried again, so the time is at most quadratic.

@@ -4,7 +4,8 @@ package import StateMachine
 
 /// Hands the events of a subscription to the schedule that owns it.
 package protocol TriggerCommand: SubscriptionCommand {
-    /// - Parameter events: none, to report that a subscription which ends has delivered everything.
+    /// - Parameter events: none, to report that a subscription which ends has delivered everything, or else to have
+    ///   the schedule show the subscription's failure.
     init(to row: EventSubscriptionRecord, _ events: [TriggeringEvent])
 }
 
@@ -20,6 +21,8 @@ package struct TriggeringEvent: Hashable, Sendable, FieldCoded {
     package var cursor: String
     /// Of the run that it starts.
     package var requester = Party()
+    /// Why the filter cannot tell whether the event is wanted.
+    package var filterFailure: String?
 
     /// - Parameters:
     ///   - processID: of the process that the event is about.
@@ -46,5 +49,6 @@ package struct TriggeringEvent: Hashable, Sendable, FieldCoded {
         try visitor.text("json", &json)
         try visitor.field("cursor", &cursor)
         try requester.fields("requester", "requesterKey", since: 6, &visitor)
+        try visitor.field("filterFailure", &filterFailure, since: 6)
     }
 }

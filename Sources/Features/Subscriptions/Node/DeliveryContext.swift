@@ -20,6 +20,9 @@ struct DeliveryContext: Sendable {
     let webhooks: RunningWebhooks
     let trigger: any TriggerCommand.Type
 
+    /// False while members of the previous release may lead.
+    var hasLevel6: Bool { node.groups.clusterLevel >= 6 }
+
     /// Nil if the command was rejected, or its outcome is unknown.
     func send(_ command: some SubscriptionCommand) async -> SubscriptionAnswer? {
         let outcome = await node.commands.submit(Command(command), options: RequestOptions(timeout: .seconds(5)))
@@ -37,7 +40,7 @@ struct DeliveryContext: Sendable {
     }
 
     /// Like `insist`, but a cancelled task tries once too, because the command records what has happened.
-    func record(_ command: NoteDeadLetter) async -> SubscriptionAnswer? {
+    func record(_ command: some SubscriptionCommand) async -> SubscriptionAnswer? {
         if let answer = await Task(operation: { await send(command) }).value { return answer }
         return await insist(on: command)
     }
@@ -53,17 +56,36 @@ struct DeliveryContext: Sendable {
         return rows
     }
 
-    /// Moves a subscription up to the first event that it wants, so that it expires only if it misses one.
-    func passUnwanted(of row: EventSubscriptionRecord) async throws {
-        guard let reader = services[EventReader.self] else { return }
+    /// Moves a subscription up to the first event that it wants, so that it keeps no others from expiring.
+    ///
+    /// - Returns: its position then; nil if it has no unread event.
+    func passUnwanted(of row: EventSubscriptionRecord) async throws -> EventCursor? {
+        guard let reader = services[EventReader.self] else { return nil }
         let feed = try SubscriptionFeed(row, reader: reader)
         // Where the owner's permissions are not known, every event counts.
         let access = try? await OwnerAccess(row, self).current()
         var page = SubscriptionFeed.Page(cursor: try await feed.start(of: row), hasMore: true)
-        while page.hasMore, page.events.isEmpty, !Task.isCancelled {
-            page = try await feed.read(after: page.cursor, as: access, limit: 100)
+        while page.hasMore, page.events.isEmpty {
+            try Task.checkCancellation()
+            page = try await feed.look(after: page.cursor, as: access, limit: 100)
             await acknowledge(page.beforeEvents, of: row)
         }
+        return page.events.isEmpty && page.unavailableGroups.isEmpty ? nil : page.beforeEvents
+    }
+
+    /// From where on a subscription needs the stream: for unread events, and for dead letters without a copy.
+    func oldestNeeded(by row: EventSubscriptionRecord) async throws -> EventCursor? {
+        let unread = try await passUnwanted(of: row)
+        guard row.deadLetters > 0 else { return unread }
+        guard let letters = await insist(on: ReadSubscription(row.address, .deadLetters))?.letters else {
+            throw CancellationError()
+        }
+        guard let oldest = letters.filter({ $0.hasCopy != true }).map(\.eventTime).min() else { return unread }
+        var needed = EventCursor()
+        for group in services[EventReader.self]?.groupIDs ?? [] {
+            needed[group] = EventPosition(time: min(unread?[group].time ?? oldest, oldest))
+        }
+        return needed
     }
 
     func acknowledge(_ cursor: EventCursor, of row: EventSubscriptionRecord) async {

@@ -8,6 +8,7 @@ struct DeliveryWindow {
     struct Item: Sendable {
         let number: Int
         let event: CloudEvent
+        let filterFailure: String?
     }
 
     /// Events with the same key keep their order.
@@ -51,7 +52,7 @@ struct DeliveryWindow {
 
     mutating func add(_ page: SubscriptionFeed.Page) {
         for event in page.events {
-            open[next] = (Item(number: next, event: event), false, nil)
+            open[next] = (Item(number: next, event: event, filterFailure: page.filterFailures[event]), false, nil)
             end.advance(past: event)
             let key = OrderingKey(event)
             if waiting[key]?.append(next) == nil {

@@ -1,3 +1,4 @@
+import EventStream
 import Gateway
 import Identifiers
 import Node
@@ -27,6 +28,8 @@ final class Dispatcher: NodeService {
     /// Nil while this node does not lead.
     private let lead = Mutex<Lead?>(nil)
     private let changes = AsyncStream.makeStream(of: Void.self, bufferingPolicy: .bufferingNewest(1))
+    /// For each subscription that needs events, from where on; nil while that is not known.
+    private let unread = Mutex<[Key: EventCursor]?>(nil)
     let rules: AddressRules
 
     init(_ node: NodeContext, trigger: any TriggerCommand.Type) {
@@ -63,13 +66,7 @@ final class Dispatcher: NodeService {
         node.hold.observe { [changes] in changes.continuation.yield() }
         for await _ in changes.stream {
             guard let services = services.withLock({ $0 }) else { continue }
-            let context = DeliveryContext(
-                node: node,
-                services: services,
-                rules: rules,
-                webhooks: webhooks,
-                trigger: trigger
-            )
+            let context = context(with: services)
             if let rows = await wantedRows(context) {
                 adjust(&workers, to: rows, context)
             } else if (try? await Task.sleep(for: .milliseconds(200))) != nil {
@@ -81,24 +78,38 @@ final class Dispatcher: NodeService {
         services.withLock { $0 = nil }
     }
 
+    func context(with services: Services) -> DeliveryContext {
+        DeliveryContext(node: node, services: services, rules: rules, webhooks: webhooks, trigger: trigger)
+    }
+
     /// Runs on every node, since each deletes its own history.
     func prepareForExpiry() async {
-        let context = DeliveryContext(
-            node: node,
-            services: neighbours.withLock { $0 },
-            rules: rules,
-            webhooks: webhooks,
-            trigger: trigger
-        )
+        let context = context(with: neighbours.withLock { $0 })
+        // Until this round knows better, the last one's result must not count: a seek may have gone back since.
+        unread.withLock { $0 = nil }
         repeat {
             guard let rows = await context.subscriptions() else { continue }
+            let stored = rows.map { ($0.key, $0.deadLetters > 0 ? EventCursor() : $0.position ?? EventCursor()) }
+            unread.withLock { $0 = Dictionary(stored) { $1 } }
             return await withTaskGroup(of: Void.self) { tasks in
                 for (place, row) in rows.enumerated() where !Task.isCancelled {
                     if place >= Self.passesAtOnce { await tasks.next() }
-                    tasks.addTask { try? await context.passUnwanted(of: row) }
+                    tasks.addTask {
+                        do {
+                            let needed = try await context.oldestNeeded(by: row)
+                            self.unread.withLock { $0?[row.key] = needed }
+                        } catch {
+                            // Its stored position counts.
+                        }
+                    }
                 }
             }
         } while (try? await Task.sleep(for: .milliseconds(200))) != nil
+    }
+
+    func unreadSince(in group: GroupID) -> GroupTime? {
+        guard let cursors = unread.withLock({ $0 }) else { return 0 }
+        return cursors.values.map { $0[group].time }.min()
     }
 
     /// Nil if they cannot be read now.

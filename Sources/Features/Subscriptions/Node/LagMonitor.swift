@@ -6,6 +6,7 @@ import Gateway
 import Health
 import Identifiers
 import Node
+import OutboundHTTP
 import StateMachine
 import Subscriptions
 
@@ -28,7 +29,14 @@ struct LagMonitor {
             do {
                 // Where the owner's permissions are not known, every event counts.
                 let access = try? await owner.current()
-                let page = try await feed.read(after: cursor, as: access, limit: 100)
+                let grants = ReadingGrants(of: access)
+                if context.hasLevel6, row.revision == self.row.revision, !row.formerGrants.covers(grants) {
+                    _ = await context.send(NoteOwnerGrants(grants, of: row))
+                }
+                let page = try await feed.look(after: cursor, as: access, limit: 100)
+                if let first = page.events.first, !first.isReadable(by: access) {
+                    failure = "It has stopped: \(DeliveryFailure(lacking: first).reason)."
+                }
                 let lag = SubscriptionFeed.lag(of: page, now: context.node.clock.date.rawValue)
                 let text = "An event has waited for \(lag / 1_000) s." + (row.failure.map { " Cause: \($0)." } ?? "")
                 report(.subscriptionLag, lag > row.settings.lagAlarm ? text : nil)

@@ -2,6 +2,7 @@ import EventReading
 import EventStream
 import Hashing
 import Identifiers
+import OutboundHTTP
 import Records
 import StateMachine
 import Subscriptions
@@ -14,6 +15,15 @@ struct SubscriptionFeed: Sendable {
         var cursor: EventCursor
         var hasMore = false
         var unavailableGroups: [GroupID] = []
+        /// Those of the events on which the filter has failed. They become dead letters.
+        var filterFailures: [CloudEvent: String] = [:]
+
+        /// Ends it before an event.
+        fileprivate mutating func cut(at place: Int) {
+            for event in events[place...].reversed() { cursor[event.group] = event.position.previous }
+            events.removeSubrange(place...)
+            hasMore = true
+        }
 
         /// Past the skipped events, but before all matching ones.
         var beforeEvents: EventCursor {
@@ -27,13 +37,17 @@ struct SubscriptionFeed: Sendable {
     private static let searchTime = Duration.seconds(2)
     /// A filter may leave out most events, so it is never given only a few.
     private static let smallestRead = 100
+    /// Far fewer than the dead letters that pause a subscription, so that a page can always be finished.
+    private static let failuresPerPage = 100
 
-    let reader: EventReader
+    private let reader: EventReader
+    private let formerGrants: ReadingGrants
     private let tenantID: String
     private let filter: EventFilter
 
     init(_ row: EventSubscriptionRecord, reader: EventReader) throws {
         (self.reader, tenantID, filter) = (reader, row.address.tenantID, try EventFilter(row.settings))
+        formerGrants = row.formerGrants
     }
 
     /// Its stored position. A trigger that has none yet starts at its creation.
@@ -42,11 +56,23 @@ struct SubscriptionFeed: Sendable {
         return try await reader.cursor(at: row.createdAt)
     }
 
-    /// Returns as soon as there are events; without any, once the wait is over.
+    /// Like `look`, but only the events that may be handed out.
+    ///
+    /// - Throws: a `DeliveryFailure` if the next one needs a permission that the owner has lost.
+    func read(after start: EventCursor, as access: Access?, limit: Int, wait: Duration = .zero) async throws -> Page {
+        var page = try await look(after: start, as: access, limit: limit, wait: wait)
+        guard let place = page.events.firstIndex(where: { !$0.isReadable(by: access) }) else { return page }
+        guard place > 0 else { throw DeliveryFailure(lacking: page.events[0]) }
+        page.cut(at: place)
+        return page
+    }
+
+    /// Finds the events that wait, also those that the owner may no longer read. Returns as soon as there are some;
+    /// without any, once the wait is over.
     ///
     /// - Parameter access: nil for all events of the tenant.
-    func read(after start: EventCursor, as access: Access?, limit: Int, wait: Duration = .zero) async throws -> Page {
-        let (selection, began) = (filter.selection(for: access), ContinuousClock.now)
+    func look(after start: EventCursor, as access: Access?, limit: Int, wait: Duration = .zero) async throws -> Page {
+        let (selection, began) = (filter.selection(for: formerGrants.widening(access)), ContinuousClock.now)
         var page = Page(cursor: start)
         while true {
             let left = max(.zero, wait - (ContinuousClock.now - began))
@@ -57,14 +83,16 @@ struct SubscriptionFeed: Sendable {
                 wait: left
             )
             page.unavailableGroups = Array(batch.unavailableGroups).sorted()
-            page.events = batch.events.filter { event in
-                event.concerns(tenantID) && filter.matches(event) { event.json }
-            }
-            if page.events.count > limit {
-                page.events.removeLast(page.events.count - limit)
-                for event in page.events { page.cursor.advance(past: event) }
-                page.hasMore = true
-                return page
+            for event in batch.events where event.concerns(tenantID) {
+                let verdict = filter.verdict(on: event) { event.json }
+                if verdict == .unwanted { continue }
+                guard page.events.count < limit, page.filterFailures.count < Self.failuresPerPage else {
+                    for event in page.events { page.cursor.advance(past: event) }
+                    page.hasMore = true
+                    return page
+                }
+                page.events.append(event)
+                if case .failed(let reason) = verdict { page.filterFailures[event] = reason }
             }
             page.hasMore = !batch.isAtEnd && batch.cursor != page.cursor
             page.cursor = batch.cursor
@@ -96,6 +124,15 @@ extension EventSubscriptionRecord {
     static var expiryAdvice: String {
         "Events have expired before this subscription acknowledged them. To continue without them, run "
             + "'thalweg subscriptions seek NAME --to retained'"
+    }
+}
+
+extension DeliveryFailure {
+    init(lacking event: CloudEvent) {
+        self.init(
+            "the owner has lost the permission \(event.permission) '\(event.resourceID)', so events wait. "
+                + "Grant it again, or save this with another owner"
+        )
     }
 }
 

@@ -32,12 +32,13 @@ struct TriggerDelivery {
             let (start, page): (EventCursor, SubscriptionFeed.Page)
             let events: [TriggeringEvent]
             do {
-                (start, page) = try await read(after: scanned ?? row.position)
+                (start, page) = try await deliverable(read(after: scanned ?? row.position))
                 events = try await batch(of: page, after: start)
             } catch {
                 if Task.isCancelled { return }
                 let reason = (error as? DeliveryFailure)?.reason ?? "\(error)"
                 if reason != row.failure { row = await save("", failure: reason) ?? row }
+                await showFailure(of: row)
                 try? await Task.sleep(for: .seconds(1))
                 continue
             }
@@ -55,7 +56,9 @@ struct TriggerDelivery {
                 guard row.failure != nil || ContinuousClock.now - savedAt >= DeliveryContext.idleSaving else {
                     continue
                 }
+                let hadFailure = row.failure != nil
                 row = await save(page.cursor.text, failure: nil) ?? row
+                if hadFailure { await showFailure(of: row) }
                 savedAt = .now
                 continue
             }
@@ -80,6 +83,18 @@ struct TriggerDelivery {
         var page = try await feed.read(after: start, as: try await owner.current(), limit: Self.batchSize)
         page.events.removeAll { $0.time > end }
         return (start, page)
+    }
+
+    /// A leader of the previous release would start a run for an event on which the filter has failed.
+    private func deliverable(_ read: (EventCursor, SubscriptionFeed.Page)) -> (EventCursor, SubscriptionFeed.Page) {
+        guard !read.1.filterFailures.isEmpty, !context.hasLevel6 else { return read }
+        var page = read.1
+        page.events.removeAll { read.1.filterFailures[$0] != nil }
+        return (read.0, page)
+    }
+
+    private func showFailure(of row: EventSubscriptionRecord) async {
+        if row.endsAt == nil { _ = await context.send(context.trigger.init(to: row, [])) }
     }
 
     private func save(_ cursor: String, failure: String?) async -> EventSubscriptionRecord? {
@@ -130,6 +145,7 @@ struct TriggerDelivery {
                 TriggeringEvent(id: event.id, processID: isOfProcess ? event.resourceID : nil, json: json, cursor: text)
             )
             events[place].requester = try await requester(of: event, &requesters)
+            events[place].filterFailure = page.filterFailures[event]
             bytes += json.count + text.utf8.count
         }
         return events

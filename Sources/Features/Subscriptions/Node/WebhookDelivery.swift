@@ -168,6 +168,7 @@ final class WebhookDelivery: Sendable {
     /// - Returns: whether the cursor may pass the event.
     private func deliver(_ item: DeliveryWindow.Item) async -> Bool {
         if finished.contains(item.event, epoch: row.epoch) { return true }
+        if let reason = item.filterFailure { return await giveUp(item, DeliveryFailure(reason), attempts: 0) }
         var (attempts, delay) = (Int64(0), Duration.milliseconds(row.settings.retryDelay))
         defer { retries.withLock { $0[item.number] = nil } }
         while !Task.isCancelled {
@@ -175,13 +176,14 @@ final class WebhookDelivery: Sendable {
             let (access, fields): (Access?, [(String, String)])
             do throws(DeliveryFailure) {
                 (access, fields) = (try await owner.current(), try await headers.current())
+                guard item.event.isReadable(by: access) else { throw DeliveryFailure(lacking: item.event) }
             } catch {
                 note(error.reason, for: item.number)
                 try? await Task.sleep(for: .seconds(1))
                 continue
             }
             guard !Task.isCancelled else { break }
-            guard item.event.isReadable(by: access), let failure = await send(item.event, headers: fields) else {
+            guard let failure = await send(item.event, headers: fields) else {
                 note(nil, for: item.number)
                 return true
             }
@@ -288,16 +290,10 @@ final class WebhookDelivery: Sendable {
         return Task.isCancelled || !row.isPaused
     }
 
-    private func letter(for item: DeliveryWindow.Item, _ failure: DeliveryFailure, attempts: Int64) -> NoteDeadLetter {
-        var position = EventCursor()
-        position[item.event.group] = item.event.position.previous
-        var letter = DeadLetterRecord.blank
-        (letter.subscriptionKey, letter.position) = (row.key, position.text)
-        (letter.group, letter.eventTime) = (item.event.group, item.event.time)
-        (letter.eventID, letter.source) = (item.event.id, item.event.source)
-        (letter.type, letter.subject) = (item.event.type, item.event.subject)
-        (letter.failure, letter.attempts) = (failure.reason, attempts)
-        return NoteDeadLetter(row.address, letter, isDelivered: false)
+    private func letter(for item: DeliveryWindow.Item, _ failure: DeliveryFailure, attempts: Int64)
+        -> any SubscriptionCommand
+    {
+        context.letter(for: item.event, of: row, failure: failure.reason, attempts: attempts)
     }
 
     /// One attempt for each, in the order in which they were given up.
@@ -306,7 +302,7 @@ final class WebhookDelivery: Sendable {
         for var letter in letters where letter.isQueued {
             var failure: DeliveryFailure?
             do {
-                let event = try await event(of: letter)
+                let event = try await context.event(of: letter, in: row.address, as: owner.current())
                 let fields = try await headers.current()
                 try Task.checkCancellation()
                 failure = await send(event, headers: fields)
@@ -318,26 +314,6 @@ final class WebhookDelivery: Sendable {
             guard await context.record(NoteDeadLetter(row.address, letter, isDelivered: failure == nil)) != nil
             else { return }
         }
-    }
-
-    private func event(of letter: DeadLetterRecord) async throws -> CloudEvent {
-        var cursor = try await feed.reader.latest()
-        cursor[letter.group] = EventCursor(letter.position)?[letter.group] ?? EventPosition()
-        let selection = EventSelection(types: [letter.type], access: try await owner.current())
-        while !Task.isCancelled {
-            let batch = try await feed.reader.read(after: cursor, selection, limit: 100)
-            if let found = batch.events.first(where: { event in
-                event.id == letter.eventID && event.source == letter.source
-                    && event.concerns(row.address.tenantID)
-            }) {
-                return found
-            }
-            guard batch.cursor != cursor, !batch.isAtEnd, batch.cursor[letter.group].time <= letter.eventTime else {
-                break
-            }
-            cursor = batch.cursor
-        }
-        throw DeliveryFailure("the event is unavailable now, or the owner may no longer read it")
     }
 }
 

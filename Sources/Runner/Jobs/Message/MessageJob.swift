@@ -13,7 +13,7 @@ enum MessageJob: BuiltInJob {
             JobArgument("name", .text, "The message's name.").required,
             JobArgument("correlationKey", .scalar, "Empty unless given."),
             JobArgument("variables", .any, "The message's variables, as an object."),
-            JobArgument("timeToLive", .duration, "Without it, only instances that are already waiting receive it."),
+            JobArgument("timeToLive", .duration, "How long it waits for an instance; by default an hour."),
         ]
     )
 
@@ -25,7 +25,7 @@ enum MessageJob: BuiltInJob {
             name: try with.required("name"),
             correlationKey: try with.scalar("correlationKey") ?? "",
             variables: with["variables"],
-            timeToLive: try with.duration("timeToLive") ?? .zero,
+            timeToLive: try with.duration("timeToLive") ?? .seconds(3_600),
             messageID: nil
         )
         let key = try await context.cluster.sendOnce(request).text("messageKey")

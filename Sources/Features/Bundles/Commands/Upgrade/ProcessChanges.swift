@@ -79,6 +79,11 @@ enum ProcessChanges {
 
     private static let jobs = [
         StepChange(
+            "message-buffered",
+            "A 'message' step's message waits for an hour, so an instance that starts later can take it.",
+            remedy: "Set 'timeToLive: 0s' if only waiting instances are to get it."
+        ) { $0.has("message") && !$0.has("message.timeToLive") },
+        StepChange(
             "job-strict",
             "A built-in job of a model that had a warning now fails.",
             remedy:

@@ -25,6 +25,10 @@ extension UpgradeTopic {
         if definition.member("file")?.text("pattern").contains(where: \.isLetter) == true {
             found.append((patternCase, ""))
         }
+        if let publish = definition.member("publish"), publish.member("timeToLive") == nil {
+            found.append((untakenMessages, ""))
+        }
+        if definition.member("event")?.member("filter") != nil { found.append((failedFilter, "")) }
         return found
     }
 
@@ -32,6 +36,18 @@ extension UpgradeTopic {
         "schedule-variables",
         "No run of a schedule starts if one of its variables is not among the 'inputs' of its bundle.",
         remedy: "Declare the listed variables in the bundle, or remove them from the schedule."
+    )
+
+    private static let untakenMessages = DefaultChange(
+        "trigger-message-untaken",
+        "A published message that no instance takes within an hour becomes a dead letter.",
+        remedy: "Set 'publish.timeToLive' if such messages may expire."
+    )
+
+    private static let failedFilter = DefaultChange(
+        "trigger-filter-fails",
+        "An event on which the filter fails, as by comparing a text with a number, becomes a dead letter.",
+        remedy: "Make the filter handle all values that events have."
     )
 
     private static let patternCase = DefaultChange(

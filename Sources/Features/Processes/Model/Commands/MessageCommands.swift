@@ -17,6 +17,8 @@ extension Command {
         package var messageID: String?
         package var variables: VariableDocument
         package var tenantID: String
+        /// See `ReportedFailures`.
+        package var failedExpressions: String?
 
         package init(
             name: String,
@@ -40,6 +42,8 @@ extension Command {
         package var correlationKey: String
         package var variables: VariableDocument
         package var tenantID: String
+        /// See `ReportedFailures`.
+        package var failedExpressions: String?
 
         package init(
             name: String,
@@ -69,6 +73,7 @@ extension Command.PublishMessage: EngineCommand, FieldCoded {
         try visitor.field("messageId", &messageID)
         try visitor.field("variables", &variables)
         try visitor.field("tenantId", &tenantID)
+        try visitor.field("failedExpressions", &failedExpressions, since: 6)
     }
 
     private var slot: Slot { Slot(of: correlationKey, tenantID: tenantID) }
@@ -91,6 +96,7 @@ extension Command.CorrelateMessage: EngineCommand, FieldCoded {
         try visitor.field("correlationKey", &correlationKey)
         try visitor.field("variables", &variables)
         try visitor.field("tenantId", &tenantID)
+        try visitor.field("failedExpressions", &failedExpressions, since: 6)
     }
 
     private var slot: Slot { Slot(of: correlationKey, tenantID: tenantID) }

@@ -17,5 +17,10 @@ package protocol EngineObserver: Sendable {
     func messagePublished(_ message: MessageRecord, in transaction: Transaction) throws
 
     /// A message's time to live is over, in whichever group it was buffered.
-    func messageExpired(_ message: MessageRecord, in transaction: Transaction) throws
+    ///
+    /// - Returns: whether `messageReturned` is to get it.
+    func messageExpired(_ message: MessageRecord, in transaction: Transaction) throws -> Bool
+
+    /// An expired message has come back to the first group of instances. Since feature level 6.
+    func messageReturned(_ message: MessageRecord, in transaction: Transaction) throws
 }

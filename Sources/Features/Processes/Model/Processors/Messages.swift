@@ -34,7 +34,7 @@ struct Messages: EnginePart, EmitsEvents, QueuesSteps, UsesTransaction, CallsBeh
                 try emit(MessageRemoved(known.key))
             }
         }
-        let message = MessageRecord(
+        var message = MessageRecord(
             key: newKey(),
             name: command.name,
             correlationKey: command.correlationKey,
@@ -45,6 +45,7 @@ struct Messages: EnginePart, EmitsEvents, QueuesSteps, UsesTransaction, CallsBeh
             correlatedProcessIDs: [],
             sentBy: sender ?? transaction.caller
         )
+        message.failedExpressions = command.failedExpressions
         try emit(MessagePublished(message))
         try notifyObserver(of: message)
         let reached = try correlate(message)
@@ -63,7 +64,7 @@ struct Messages: EnginePart, EmitsEvents, QueuesSteps, UsesTransaction, CallsBeh
     /// - Returns: nil if it was sent to another group, which will report the instance.
     func correlate(_ command: Command.CorrelateMessage, for request: RequestID) throws -> Answer? {
         try variables.checkNames(command.variables)
-        let message = MessageRecord(
+        var message = MessageRecord(
             key: newKey(),
             name: command.name,
             correlationKey: command.correlationKey,
@@ -74,6 +75,7 @@ struct Messages: EnginePart, EmitsEvents, QueuesSteps, UsesTransaction, CallsBeh
             correlatedProcessIDs: [],
             sentBy: transaction.caller
         )
+        message.failedExpressions = command.failedExpressions
         var reached: [(processID: String, instance: Key)] = []
         try correlateToStarts(message, &reached)
         let queued = try queuedProcesses(for: message)
@@ -240,6 +242,9 @@ struct Messages: EnginePart, EmitsEvents, QueuesSteps, UsesTransaction, CallsBeh
         host: Key? = nil,
         subscription: Key
     ) throws {
+        if let text = message.failedExpressions {
+            try ReportedFailures(text: text).store(ofInstance: instance, in: transaction)
+        }
         try emit(
             SubscriptionCorrelated(
                 CorrelatedSubscriptionRecord(
@@ -355,6 +360,6 @@ struct Messages: EnginePart, EmitsEvents, QueuesSteps, UsesTransaction, CallsBeh
             throw Rejection(.invalidState, "The expiry of the message is quarantined: \(record.reason)")
         }
         try emit(MessageRemoved(key))
-        try environment.observer?.messageExpired(message, in: transaction)
+        try notifyObserver(ofExpired: message)
     }
 }

@@ -118,6 +118,8 @@ struct Slots: EnginePart, EmitsEvents, UsesTransaction, UsesInstances, UsesMessa
         case .found(let result): try messageLookups.receive(result, mayAct: mayAct)
         case .published(let message):
             if mayAct { try environment.observer?.messagePublished(message, in: transaction) }
+        case .expired(let message):
+            if mayAct { try environment.observer?.messageReturned(message, in: transaction) }
         }
         return true
     }

@@ -36,6 +36,15 @@ extension Messages {
         }
     }
 
+    func notifyObserver(ofExpired message: MessageRecord) throws {
+        guard let observer = environment.observer, try observer.messageExpired(message, in: transaction) else { return }
+        if group == EngineGroups.instances {
+            try observer.messageReturned(message, in: transaction)
+        } else {
+            try transfers.send(EngineGroups.instances, .slots(.expired(message)))
+        }
+    }
+
     /// Group 0 reports how many groups there are now. New ones learn from the first which names are watched.
     func takeOver(_ counts: GroupCounts) throws {
         let known = try group == EngineGroups.instances ? state.instanceGroups().count : counts.total

@@ -31,6 +31,6 @@ package enum EngineRecords {
         .authorizationDecision, .ruleMigration,
         .batchOperation, .batchItem, .timer, .file, .fileContent, .clusterVariable, .globalListener, .engineOptions,
         .resourceVersion, .decisionRequirements, .decisionDefinition, .decisionInstance, .failedExpression,
-        .definitionOrigin,
+        .definitionOrigin, .bufferedMessage,
     ]
 }

@@ -19,6 +19,8 @@ package enum SlotTransfer: Hashable, Sendable {
     case published(MessageRecord)
     /// The answer to `SlotChange.asks`.
     case found(LookupResult)
+    /// For the first group of instances: a message has expired that its observer wants back. Since feature level 6.
+    case expired(MessageRecord)
 }
 
 /// A change to the contents of a slot.
@@ -69,7 +71,7 @@ extension SlotTransfer {
         switch self {
         case .change(let change, _), .bounce(let change, _): change.heldBytes
         case .copy(let changes): changes.reduce(0) { $0 + $1.heldBytes }
-        case .published(let message): message.variables.heldBytes
+        case .published(let message), .expired(let message): message.variables.heldBytes
         case .found(let result): result.messages.reduce(0) { $0 + $1.variables.heldBytes }
         case .handOver, .moved, .watch: 0
         }
@@ -135,6 +137,7 @@ extension SlotTransfer: BinaryCodable {
             writer.write(list: hashes)
         case .published(let message): writer.writeCase(6, message)
         case .found(let result): writer.writeCase(7, result)
+        case .expired(let message): writer.writeCase(8, message)
         }
     }
 
@@ -148,6 +151,7 @@ extension SlotTransfer: BinaryCodable {
         case 5: self = .watch(try reader.list { try Slot(from: &$0) })
         case 6: self = .published(try MessageRecord(from: &reader))
         case 7: self = .found(try LookupResult(from: &reader))
+        case 8: self = .expired(try MessageRecord(from: &reader))
         case let other: throw DecodingFailure("Unknown kind of transfer about slots: \(other)")
         }
     }

@@ -6,12 +6,13 @@ import StateMachine
 
 /// The message that a trigger publishes for each event: the property `publish`.
 struct Publication {
+    static let usualSeconds: Int64 = 3_600
     private static let expressionBytes = 4_096
     private static let stepLimit = 10_000
 
     let name: String
-    /// In seconds.
-    private let timeToLive: Int64
+    /// In seconds. Whoever sets it has accepted that the message may expire.
+    let timeToLive: Int64?
     private let correlationKey: FEELExpression
 
     /// Nil if the definition has none.
@@ -26,7 +27,7 @@ struct Publication {
             throw given.mismatch("correlationKey", "an expression like '=trigger.body.orderId'")
         }
         self.name = name
-        timeToLive = try given.seconds("timeToLive", atMost: DeliveryRecord.longestMemory) ?? 3_600
+        timeToLive = try given.seconds("timeToLive", atMost: DeliveryRecord.longestMemory)
         correlationKey = try Self.expression(String(text.dropFirst()))
     }
 
@@ -53,6 +54,7 @@ struct Publication {
         guard let key = json?.stringValue ?? json?.numberValue?.text, !key.isEmpty else {
             throw Rejection.invalid("'publish.correlationKey' gives no text or number for this event")
         }
-        return RunMessage(name: name, correlationKey: key, timeToLive: timeToLive * 1_000, order: order)
+        let seconds = timeToLive ?? Self.usualSeconds
+        return RunMessage(name: name, correlationKey: key, timeToLive: seconds * 1_000, order: order)
     }
 }

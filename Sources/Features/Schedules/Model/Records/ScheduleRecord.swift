@@ -36,6 +36,8 @@ struct ScheduleProgress: Hashable, Sendable {
     var placesHeld: Int64?
     /// Nil for none.
     var deadLetters: Int64?
+    /// How many of them are messages that nobody has taken; nil for none.
+    var untakenMessages: Int64?
     /// Why the first event in its queue cannot start, and so holds up the others.
     var obstacle: String?
     /// True once it is deleted. It then takes no events, and stays until those that it has accepted have started.
@@ -70,6 +72,7 @@ struct ScheduleProgress: Hashable, Sendable {
         try visitor.field("runsBehind", &behind, since: 6)
         try visitor.field("folder", &folder, since: 6)
         try visitor.field("folderDueAt", &folderDueAt, since: 6)
+        try visitor.field("untakenMessages", &untakenMessages, since: 6)
     }
 }
 

@@ -8,7 +8,7 @@ extension LiveSchedule {
         guard let count = progress.deadLetters, let scheduler = try? transaction.runtime(Scheduler.self) else {
             return false
         }
-        return count >= scheduler.letterLimit
+        return count - (progress.untakenMessages ?? 0) >= scheduler.letterLimit
     }
 
     /// Whether an event that finds the queue full becomes a dead letter. Without a queue, the policy skips it.
@@ -66,7 +66,7 @@ extension LiveSchedule {
     func replay(_ letter: TriggerLetterRecord) throws {
         if try state.rows(RunRecord.self).get(letter.key) != nil { progress.over -= 1 }
         try transaction.emit(TriggerLetterReplayed(key: letter.key, time: now))
-        progress.deadLetters.adjust(by: -1)
+        uncount(letter)
         progress.queued += 1
         try retakeTurn(letter.key)
     }
@@ -74,7 +74,7 @@ extension LiveSchedule {
     /// Afterwards its sender may repeat the event. A watcher may not, since it would bring the letter back at once.
     func discard(_ letter: TriggerLetterRecord) throws {
         try transaction.emit(TriggerLetterDiscarded(letter.key))
-        progress.deadLetters.adjust(by: -1)
+        uncount(letter)
         try endTurn(letter.key)
         guard let delivery = try state.rows(DeliveryRecord.self).get(letter.key) else { return }
         if delivery.claim != nil {

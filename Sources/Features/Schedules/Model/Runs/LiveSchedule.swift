@@ -232,7 +232,7 @@ final class LiveSchedule {
         guard try canGoOn, let next = try nextRun else { return }
         let order = try order(for: next)
         if let publication = try definition.publication {
-            try publish(publication.message(for: order, of: next), for: next)
+            try publish(message(of: publication, for: order, of: next), for: next)
         } else if try transaction.runtime(Scheduler.self).engine.send(order, for: next.key, in: transaction) {
             try awaitReport(on: begin(next), variables: next.variables)
         } else {

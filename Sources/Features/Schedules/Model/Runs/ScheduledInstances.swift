@@ -41,7 +41,7 @@ struct ScheduledInstances: RunEngine {
             name: message.name,
             correlationKey: message.correlationKey,
             timeToLiveMilliseconds: message.timeToLive,
-            messageID: "\(StartOrder.tagPrefix)\(run)",
+            messageID: RunMessageID(run: run, keptBy: message.keptBy).text,
             variables: creation(message.order).variables,
             tenantID: message.order.tenantID
         )
@@ -135,11 +135,18 @@ extension ScheduledInstances: EngineObserver {
         try Scheduler.instanceFailed(root, in: transaction)
     }
 
-    func messageExpired(_ message: MessageRecord, in transaction: Transaction) throws {
-        guard message.correlatedProcessIDs.isEmpty,
-            message.messageID?.hasPrefix(StartOrder.tagPrefix) == true
-        else { return }
+    func messageExpired(_ message: MessageRecord, in transaction: Transaction) throws -> Bool {
+        guard message.correlatedProcessIDs.isEmpty, let id = RunMessageID(message.messageID) else { return false }
         try transaction.emit(RunMessageExpired(messageKey: message.key))
+        return id.keptBy != nil && transaction.featureLevel >= 6
+    }
+
+    func messageReturned(_ message: MessageRecord, in transaction: Transaction) throws {
+        guard let id = RunMessageID(message.messageID), let key = id.keptBy,
+            let schedule = try LiveSchedule(key, in: transaction), schedule.row.tenantID == message.tenantID
+        else { return }
+        let variables = message.variables.entries.map { StartOrder.Variable(name: $0.name, value: $0.value) }
+        try schedule.keep(untaken: message.name, variables, of: id.run, by: message.sentBy)
     }
 
     func messagePublished(_ message: MessageRecord, in transaction: Transaction) throws {

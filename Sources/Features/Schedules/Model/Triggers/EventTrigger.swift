@@ -51,6 +51,17 @@ extension LiveSchedule {
         }
         try transaction.subscribe(schedule: row.key, name: row.name, tenantID: row.tenantID, to: trigger.settings)
     }
+
+    /// A trigger whose subscription delivers nothing is not active.
+    fileprivate func show(failure: String?) {
+        let prefix = "it gets no events: "
+        guard progress.state != .paused else { return }
+        if let failure {
+            (progress.state, progress.reason) = (.broken, prefix + String(failure.unicodeScalars.prefix(500)))
+        } else if progress.reason?.hasPrefix(prefix) == true {
+            (progress.state, progress.reason) = (.active, nil)
+        }
+    }
 }
 
 /// A node delivers events to a trigger. Their runs and the cursor are one transaction, and the command does nothing
@@ -97,14 +108,17 @@ package struct DeliverEvents: TriggerCommand {
                 // Each run would cause the next one.
                 if event.processID == schedule.row.processID { continue }
                 let run = schedule.run(for: event.id, cause: .event, details: event.json, by: event.requester)
-                if event.isStored {
+                if let failure = event.filterFailure {
+                    _ = try schedule.setAside(run, because: failure)
+                } else if event.isStored {
                     _ = try schedule.setAside(run, because: "the event is too large for a variable; see 'eventPath'")
                 } else {
                     try schedule.admit(run)
                 }
             }
-            try schedule.save()
             if taken > 0 { try transaction.advance(&row, to: events[taken - 1].cursor, failure: nil) }
+            if !hasEnded { schedule.show(failure: row.failure) }
+            try schedule.save()
         }
         transaction.work += taken + byteCount / 4_096
         return .content(SubscriptionAnswer(rows: [row], changed: Int64(taken)))

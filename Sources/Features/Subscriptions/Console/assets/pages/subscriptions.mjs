@@ -154,10 +154,12 @@ function actions(console, subscription) {
         const schedule = resources.linkToItem('schedules', name.replace(/^schedule:/, ''), tenantId);
         return [link(t('runs.schedule'), schedule), seek];
     }
-    const remove = () => command('DELETE', pathOf(subscription));
+    const remove = ({ discardUnread }) =>
+        command('DELETE', pathOf(subscription) + (discardUnread ? '&discardUnread=true' : ''));
+    const fields = [{ name: 'discardUnread', label: t('subscriptions.discard-unread'), type: 'checkbox' }];
     const save = secret => saveSecret(subscription, secret);
     return [
-        resources.deleteButton(console, name, t('subscriptions.delete-question'), remove),
+        resources.deleteButton(console, name, t('subscriptions.delete-question'), remove, { fields }),
         owns(console, subscription) &&
             formButton(console, subscriptionForm(console, subscription), { label: t('edit') }),
         owns(console, subscription) && subscription.webhook && secretButton(console, save),

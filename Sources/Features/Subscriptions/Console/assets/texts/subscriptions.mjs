@@ -87,8 +87,9 @@ export const subscriptionTexts = {
         'The webhook will never get {count|this event|these events}.',
         'Der Webhook erhält {count|dieses Ereignis|diese Ereignisse} nie.',
     ],
-    'subscriptions.delete-question': [
-        'Its position and its dead letters are lost.',
-        'Seine Position und seine unzustellbaren Ereignisse gehen verloren.',
+    'subscriptions.delete-question': ['Its position is lost.', 'Seine Position geht verloren.'],
+    'subscriptions.discard-unread': [
+        'Also discard its unread events and dead letters',
+        'Auch ungelesene und unzustellbare Ereignisse verwerfen',
     ],
 };
