@@ -298,6 +298,16 @@ def binding(site, caller):
     site.post(f"{OWN}/runners/sample/home")
 
 
+@recipe(r"/incidents/\{incidentKey}/outcome")
+def unknown_outcome(site, _):
+    job = site.start_job("built-in", "shell", arguments={})
+    lease = {"jobLeaseToken": job["jobLeaseToken"]}
+    site.post(f"{OWN}/jobs/{job['jobKey']}/beginning", beginning="ONCE", **lease)
+    site.admin.call("PATCH", f"/v2/jobs/{job['jobKey']}", {"changeset": {"timeout": 0}, **lease})
+    incident = site.first("/v2/incidents", jobKey=job["jobKey"])
+    return Sample([incident["incidentKey"]], {"action": "CONTINUE"})
+
+
 @recipe(r"/jobs/\{jobKey}/(placement|forwarding)")
 def placed_job(site, _):
     site.post(f"{OWN}/runners/profile", profile=PROFILE)

@@ -58,6 +58,14 @@ public enum JobRole: UInt8, NumberedWord {
     public var isTaskListener: Bool { rawValue >= JobRole.creatingListener.rawValue }
 }
 
+/// An attempt that may have had an effect which is not harmless to repeat, by what follows if it is lost.
+public enum JobBeginning: UInt8, NumberedWord {
+    /// Its step allows a retry.
+    case repeatable = 0
+    /// An operator has to decide.
+    case once = 1
+}
+
 public struct JobRecord: Hashable, Sendable {
     public var key: Key
     public var type: String
@@ -92,6 +100,17 @@ public struct JobRecord: Hashable, Sendable {
     public var forwards: Int32?
     /// What runners have found out about this attempt, such as who has declined it. The engine does not read it.
     public var routingNotes: String?
+    /// Set by a runner before the first effect of the latest attempt, and until that attempt's outcome is known.
+    public var beginning: JobBeginning?
+    /// Why a report of the latest attempt was refused for its data.
+    public var refusal: String?
+    /// True if its first runner was of release 0.5.0, and so used an idempotency key without a suffix.
+    public var hasPlainKey: Bool?
+
+    /// Whether a runner is doing work that is not harmless to repeat.
+    public var isAtWork: Bool { state == .activated && beginning != nil }
+    /// Whether such work was lost, and the job has an incident for that.
+    public var hasUnknownOutcome: Bool { state == .failed && beginning != nil }
 
     /// Which attempt at the work an activation is, from 1.
     public func attempt(ofActivation number: Int32) -> Int32 { max(1, number - (forwards ?? 0)) }
@@ -199,6 +218,9 @@ extension JobRecord: Record {
         try visitor.field("reservedFor", &reservedFor, since: 5)
         try visitor.field("forwards", &forwards, since: 5)
         try visitor.field("routingNotes", &routingNotes, since: 5)
+        try visitor.field("beginning", &beginning, since: 6)
+        try visitor.field("refusal", &refusal, since: 6)
+        try visitor.field("hasPlainKey", &hasPlainKey, since: 6)
     }
 }
 

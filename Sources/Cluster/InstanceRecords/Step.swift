@@ -23,7 +23,7 @@ package enum Step: Hashable, Sendable {
     case calledInstanceEnded(instance: Key)
 
     /// The valid event numbers for `resume`.
-    package static let resumableEvents: Set<UInt8> = [1, 2, 30, 35, 36, 37, 90, 91]
+    package static let resumableEvents: Set<UInt8> = [1, 2, 30, 35, 36, 37, 90, 91, 94]
 }
 
 extension Step: BinaryCodable {

@@ -21,6 +21,8 @@ package struct ClusterAccess: Sendable {
     package let timeout: Duration
     /// Throws unless this runner is the one to use these paths for the job. Objects among them are ignored.
     package var place: @Sendable (_ paths: [String]) async throws -> Void = { _ in }
+    /// Called once the job is placed, before its first effect. Throws unless it may go on.
+    package var begin: @Sendable () async throws -> Void = {}
 
     package init(connection: ServerConnection, job: ActivatedJob, attempt: Attempt, timeout: Duration) {
         self.connection = connection.acting(for: job)

@@ -121,6 +121,7 @@ package struct BuiltInJobs: Sendable {
         }
         let context = JobContext(attempt, resources, cluster: cluster)
         try await cluster?.place(kind.paths(in: value, context.allowances) + Self.databaseFiles(of: attempt))
+        try await cluster?.begin()
         let result = if let dry { try await dry.dryRun(with, context) } else { try await kind.run(with, context) }
         try attempt.checkWarnings()
         let masked = try attempt.released(result)
@@ -128,7 +129,7 @@ package struct BuiltInJobs: Sendable {
         return masked
     }
 
-    /// False for what is no built-in job, such as a plug-in's or a connector's.
+    /// False for an unknown kind, and for arguments that are not valid.
     package static func isHarmlessToRepeat(_ name: String, with value: JSONValue) -> Bool {
         guard let kind = kind(named: name) else { return false }
         return (try? kind.isHarmlessToRepeat(arguments(value, of: kind))) ?? false

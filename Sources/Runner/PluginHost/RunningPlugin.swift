@@ -181,6 +181,7 @@ package final class RunningPlugin: Sendable {
                 && (try? context.folders.split(text)) != nil
         }
         try await (try? context.cluster)?.place(manifest.needs.folders + likelyPaths)
+        try await (try? context.cluster)?.begin()
         return try await call("job", parameters, HostRequests(manifest.needs, context, arguments: with))
     }
 

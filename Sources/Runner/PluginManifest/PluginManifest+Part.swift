@@ -30,7 +30,28 @@ extension PluginManifest {
                     throw PluginError("\(fileName): '\(section.path)\(key)' is not a valid JSON Schema: \(error)")
                 }
             }
+            if let rule = section["arguments"]?.objectValue?[Self.harmlessKeyword] {
+                do { schemas[Self.harmlessKeyword] = try TypeSchema(json: Self.schema(ofRule: rule)) } catch {
+                    throw PluginError(
+                        "\(fileName): '\(section.path)arguments.\(Self.harmlessKeyword)' must be true, false or a "
+                            + "JSON Schema: \(error)"
+                    )
+                }
+            }
             self.schemas = schemas
+        }
+
+        /// It stands in the schema of the arguments, where nodes and runners of release 0.5.0 ignore it.
+        private static let harmlessKeyword = "x-harmless"
+
+        private static func schema(ofRule rule: JSONValue) -> [UInt8] {
+            rule.boolValue.map { Array(($0 ? "{}" : #"{"not": {}}"#).utf8) } ?? rule.serialized()
+        }
+
+        /// Whether the job declares that repeating it with these arguments does no harm.
+        package func isHarmlessToRepeat(_ with: JSONValue) -> Bool {
+            let arguments = completed(with.objectValue ?? JSONObject(), as: "arguments")
+            return schemas[Self.harmlessKeyword]?.validate(.object(arguments)).isValid ?? false
         }
 
         /// The values without nulls, and with the defaults of the schema under `key`.

@@ -52,6 +52,7 @@ struct JobRunner: Sendable {
             )
             var worker = self.worker(type, leased, notes)
             worker.isPaused = { heartbeat.isPaused }
+            worker.keepsReporting = { !self.stop.isStopping }
             worker.address = { profile.address }
             profile.set(type, isTaken: true)
             let failure = try await worker.run(interrupts: stop).failure
@@ -95,9 +96,11 @@ struct JobRunner: Sendable {
         let jobs = plugins.jobs
         if kind == JobDeclaration.dryRunKind { return .dryRun(jobs, plugins) }
         guard let connector = OutboundConnector(rawValue: type) else {
-            return .step(kind) { try await jobs.perform(kind, with: $0, $1.attempt, cluster: $1) }
+            return .step(kind, isHarmless: { BuiltInJobs.isHarmlessToRepeat(kind, with: $0) }) {
+                try await jobs.perform(kind, with: $0, $1.attempt, cluster: $1)
+            }
         }
-        return LeasedWork.Work(kind: kind, variables: connector.inputs) {
+        return LeasedWork.Work(kind: kind, variables: connector.inputs, isHarmless: { _ in false }) {
             try await ConnectorJob(connector, jobs.context(for: $0)).run()
         }
     }
@@ -109,7 +112,7 @@ struct JobRunner: Sendable {
                 type: type,
                 worker: self.name,
                 commandTimeout: work.lease,
-                fetchedVariables: work.work.variables,
+                fetchedVariables: work.work.variables + [BeginningReporter.termsVariable],
                 isLeased: true,
                 lease: work.lease,
                 isForOwnTenants: self.connection.tenant == nil

@@ -7,7 +7,7 @@ import JobSchema
 extension LeasedWork.Work {
     /// The jobs of dry runs. One that this runner does not allow is forwarded to another, like any job.
     static func dryRun(_ jobs: BuiltInJobs, _ plugins: PluginSupervisor) -> LeasedWork.Work {
-        LeasedWork.Work(kind: JobDeclaration.dryRunKind, variables: ["with"]) { cluster in
+        LeasedWork.Work(kind: JobDeclaration.dryRunKind, variables: ["with"], isHarmless: { _ in true }) { cluster in
             let kind = cluster.job.customHeaders.text(JobDeclaration.dryRunHeader)
             if kind == JobDeclaration.connectionTestKind {
                 let result = try await jobs.testConnection(cluster, other: plugins.testConnection)

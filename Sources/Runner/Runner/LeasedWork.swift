@@ -12,16 +12,19 @@ struct LeasedWork: JobWork {
         let kind: String
         /// Those that it reads.
         let variables: [String]
+        /// Whether a job with these arguments is harmless to repeat.
+        let isHarmless: @Sendable (_ with: JSONValue) -> Bool
         let perform: @Sendable (ClusterAccess) async throws -> JobOutcome
 
         /// Work that turns the variable `with` into the variable `result`.
         static func step(
             _ kind: String,
+            isHarmless: @escaping @Sendable (JSONValue) -> Bool,
             _ run: @escaping @Sendable (JSONValue, ClusterAccess) async throws -> JSONValue
         )
             -> Work
         {
-            Work(kind: kind, variables: ["with"]) { cluster in
+            Work(kind: kind, variables: ["with"], isHarmless: isHarmless) { cluster in
                 let result = try await run(cluster.job.variables.member("with") ?? .null, cluster)
                 return .completed(variables: JSONValue(members: ["result": result]))
             }
@@ -52,10 +55,11 @@ struct LeasedWork: JobWork {
     private func attempt(_ job: ActivatedJob) async -> JobOutcome {
         let number =
             job.customHeaders.member("thalweg:attempt")?.stringValue?[...] ?? job.leaseToken?.split(separator: "-").last
+        let suffix = job.customHeaders.member("thalweg:keySuffix")?.stringValue.map { "-\($0)" } ?? ""
         let attempt = Attempt(
             jobKey: job.key,
             number: number.flatMap { Int($0) } ?? 1,
-            idempotencyKey: "\(job.processInstanceKey)/\(job.elementInstanceKey)",
+            idempotencyKey: "\(job.processInstanceKey)/\(job.elementInstanceKey)\(suffix)",
             environment: job.environment,
             warningPolicy: WarningPolicy { job.customHeaders.member($0)?.stringValue },
             origin: JobOrigin(
@@ -122,15 +126,21 @@ struct LeasedWork: JobWork {
     /// Whatever comes first. It returns only when the work has stopped.
     private func ending(of job: ActivatedJob, _ attempt: Attempt) async -> Ending {
         let timeout = (try? self.timeout(of: job)) ?? Self.standardTimeout
-        return await withTaskGroup(of: Ending?.self) { group in
-            group.addTask { await self.perform(job, attempt, timeout: timeout) }
+        let cluster = ClusterAccess(connection: self.connection, job: job, attempt: attempt, timeout: timeout)
+        let reporter = BeginningReporter(cluster, lease: self.lease, isHarmless: self.isHarmless(job))
+        let ending: Ending = await withTaskGroup(of: Ending?.self) { group in
+            group.addTask { await self.perform(cluster, reporter) }
             group.addTask { await self.accompany(job, attempt, timeout: timeout) }
             let first = await group.next() ?? nil
             attempt.stop()
             group.cancelAll()
             return first ?? Self.released("the runner was ended")
         }
+        if case .outcome(.released(let wait, _)) = ending { await reporter.end(isPostponed: wait > .zero) }
+        return ending
     }
+
+    private func isHarmless(_ job: ActivatedJob) -> Bool { self.work.isHarmless(job.variables.member("with") ?? .null) }
 
     /// Watches the time, keeps the lease and sends the log, but only once the work has lasted a moment: three timers
     /// are a large part of what a short job costs.
@@ -154,10 +164,11 @@ struct LeasedWork: JobWork {
 
     private static let leaseOver = released("its lease could not be extended in time")
 
-    private func perform(_ job: ActivatedJob, _ attempt: Attempt, timeout: Duration) async -> Ending {
-        var cluster = ClusterAccess(connection: self.connection, job: job, attempt: attempt, timeout: timeout)
-        let placer = JobPlacer(cluster, self.profile, self.allowances)
-        cluster.place = placer.place
+    private func perform(_ access: ClusterAccess, _ reporter: BeginningReporter) async -> Ending {
+        let (job, attempt) = (access.job, access.attempt)
+        let placer = JobPlacer(access, self.profile, self.allowances)
+        var cluster = access
+        (cluster.place, cluster.begin) = (placer.place, reporter.begin)
         do {
             try attempt.check()
             _ = try self.timeout(of: job)
@@ -177,7 +188,7 @@ struct LeasedWork: JobWork {
     private func watch(_ job: ActivatedJob, _ attempt: Attempt, from start: Int64, timeout: Duration) async -> Ending? {
         let end = start + Int64(timeout.wholeMilliseconds)
         defer { self.stop.forget(job) }
-        while self.stop.spares(job, kind: self.work.kind) {
+        while self.stop.spares(job, isHarmless: self.isHarmless(job)) {
             let (now, leaseEnd) = (Attempt.now, attempt.leaseEnd)
             if now >= leaseEnd { return Self.leaseOver }
             if now >= end {

@@ -1,7 +1,4 @@
-import BuiltInJobs
 import CommandLineClient
-import JSON
-import JobSchema
 import Synchronization
 
 /// Decides which jobs a stopping runner still works on. It finishes those whose repetition is not harmless.
@@ -33,13 +30,10 @@ final class RunnerStop: Sendable {
     }
 
     /// Whether a running job may go on. Call `forget` when it has ended.
-    func spares(_ job: ActivatedJob, kind: String) -> Bool {
+    func spares(_ job: ActivatedJob, isHarmless: @autoclosure () -> Bool) -> Bool {
         let (stage, isAwaited) = self.state.withLock { ($0.stage, $0.awaited[job.key] != nil) }
         guard stage != .working, stage != .ending, !isAwaited else { return stage != .ending }
-        let with = job.variables.member("with") ?? .null
-        if kind == JobDeclaration.dryRunKind || BuiltInJobs.isHarmlessToRepeat(kind, with: with) {
-            return stage == .stopping
-        }
+        if isHarmless() { return stage == .stopping }
         let step = TerminalText.sanitized("\(job.processID)/\(job.elementID)").unicodeScalars.prefix(200)
         let name = "\(String(step)) of instance \(job.processInstanceKey)"
         self.state.withLock { $0.awaited[job.key] = name }

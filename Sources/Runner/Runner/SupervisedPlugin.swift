@@ -166,14 +166,15 @@ final class SupervisedPlugin: Sendable {
         let jobs = keeper.jobs
         var works: [(String, LeasedWork.Work)] = []
         for part in plugin.manifest.jobs {
-            let work = LeasedWork.Work.step(part.fullName) {
+            let work = LeasedWork.Work.step(part.fullName, isHarmless: part.isHarmlessToRepeat) {
                 try await plugin.runJob(part.name, with: $0, jobs.context(for: $1))
             }
             works += keeper.settings.jobTypes(of: part.fullName).map { ($0, work) }
         }
         for part in plugin.manifest.brokers {
             let variables = ["service", "language", "rule", "parameters"]
-            let work = LeasedWork.Work(kind: "broker:\(part.fullName)", variables: variables) {
+            let work = LeasedWork.Work(kind: "broker:\(part.fullName)", variables: variables, isHarmless: { _ in true })
+            {
                 .completed(
                     variables: try await plugin.runBroker(part.name, request: $0.job.variables, jobs.context(for: $0))
                 )

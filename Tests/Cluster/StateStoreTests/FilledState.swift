@@ -93,6 +93,7 @@ func fillEverything(_ state: SQLiteState) throws {
     try state.insert(TraceCursor.blank)
     try state.insert(PluginReportRecord.blank)
     try state.insert(LeaseSecretRecord.blank)
+    try state.insert(HeldReportRecord.blank)
     try state.insert(AddressCheckStart.blank)
     try state.rows(ClusterSettingRecord.self).put(ClusterSettingRecord(name: "featureLevel", value: 5))
 }

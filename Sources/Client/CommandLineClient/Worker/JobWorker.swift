@@ -29,6 +29,8 @@ package struct JobWorker: Sendable {
     package var isPaused: @Sendable () -> Bool = { false }
     /// A runner's, to which jobs are forwarded.
     package var address: @Sendable () -> String? = { nil }
+    /// While this is true, the result of a job is reported for up to a day, since it may settle an unknown outcome.
+    package var keepsReporting: @Sendable () -> Bool = { false }
 
     package init(
         connection: ServerConnection,
@@ -199,7 +201,8 @@ package struct JobWorker: Sendable {
                 continue
             case .again(let isNowUncertain): isUncertain = isNowUncertain
             }
-            guard ContinuousClock.now < deadline else { return "the server could not be reached in time" }
+            let end = self.keepsReporting() ? deadline + .seconds(86_400) : deadline
+            guard ContinuousClock.now < end else { return "the server could not be reached in time" }
             let wait = RetryDelay.worker.wait(after: attempt, jitter: Double.random(in: 0..<1))
             attempt += 1
             guard (try? await Task.sleep(for: wait)) != nil else { return "the worker was ended" }

@@ -245,6 +245,9 @@ struct BundleRun {
         guard hasJob || incident.text("errorType") != "UNHANDLED_ERROR_EVENT" else {
             return "    It cannot be retried. Cancel it with: thalweg cancel \(self.key)"
         }
+        if incident.text("errorMessage").hasPrefix("OUTCOME_UNKNOWN: ") {
+            return "    Choose: thalweg resolve \(incident.text("incidentKey")) --repeat, or --continue"
+        }
         let resolve = "thalweg resolve \(incident.text("incidentKey"))\(hasJob ? " --retries 1" : "")"
         guard incident.text("errorMessage").hasPrefix("WARNING: ") else {
             return "    Repair the cause, then: \(resolve)"

@@ -15,7 +15,37 @@ enum IncidentRoutes {
             takes: Shape.operationReference,
             handler: resolve
         ),
+        Route(
+            .POST,
+            "/thalweg/v1/incidents/{incidentKey}/outcome",
+            "Repeat a step whose outcome is unknown, or continue without it",
+            needs: .oneOf([.updateInstance]),
+            audit: .incident.action("RESOLVE"),
+            takes: ["action": .words(actions), "variables?": .variables],
+            note: "`CONTINUE` completes the job with `variables`. A built-in job's result is the variable `result`",
+            handler: decide
+        ),
     ]
+
+    private static let actions = ["REPEAT", "CONTINUE"]
+
+    @Sendable
+    private static func decide(_ call: Call) async throws -> Response {
+        let (key, body) = (try call.key("incidentKey"), try call.object())
+        guard let action = try body.word("action", of: actions) else {
+            throw Problem.invalid("'action' is missing. Send REPEAT or CONTINUE")
+        }
+        var variables = try body.variables()
+        guard action == "CONTINUE" || variables.isEmpty else {
+            throw Problem.invalid("A step that is repeated takes no 'variables'. Leave them out")
+        }
+        // Otherwise the step's mappings would read the `result` of an outer scope.
+        if !variables.entries.contains(where: { $0.name == "result" }) {
+            variables.entries.append(.init(name: "result", value: Array("null".utf8)))
+        }
+        let command = DecideOutcome(incident: key, repeats: action == "REPEAT", variables: variables)
+        return try await call.perform(Command(command))
+    }
 
     @Sendable
     private static func resolve(_ call: Call) async throws -> Response {

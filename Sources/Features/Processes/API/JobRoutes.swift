@@ -65,7 +65,7 @@ enum JobRoutes {
             needs: .oneOf([.work, .updateInstance]),
             audit: .job.action("COMPLETE").folded,
             takes: leaseShape.and(["result?": resultShape.open]).and(.noBusinessID),
-            handler: complete
+            handler: notingRefusal(complete)
         ),
         Route(
             .POST,
@@ -77,7 +77,7 @@ enum JobRoutes {
                 "retries?": .integer(in: 0...Int64(Int32.max)), "errorMessage?": .text,
                 "retryBackOff?": .integer(from: 0),
             ]),
-            handler: fail
+            handler: notingRefusal(fail)
         ),
         Route(
             .POST,
@@ -86,7 +86,17 @@ enum JobRoutes {
             needs: .oneOf([.work, .updateInstance]),
             audit: .job.folded,
             takes: leaseShape.and(["errorCode": .name, "errorMessage?": .text]),
-            handler: throwError
+            handler: notingRefusal(throwError)
+        ),
+        Route(
+            .POST,
+            "/thalweg/v1/jobs/{jobKey}/beginning",
+            "Say that a job is about to have an effect that is not harmless to repeat",
+            needs: .oneOf([.work, .updateInstance]),
+            audit: .job.folded,
+            takes: ["jobLeaseToken": .name, "beginning?": .words(["ONCE", "REPEATABLE"])],
+            note: "For runners. Without `beginning`, the attempt has had no effect after all",
+            handler: begin
         ),
     ]
 
@@ -260,6 +270,34 @@ enum JobRoutes {
     }
 
     // MARK: Completion and failure
+
+    @Sendable
+    private static func begin(_ call: Call) async throws -> Response {
+        let (key, body) = (try call.key("jobKey"), try call.object())
+        let word = try body.word("beginning", of: ["ONCE", "REPEATABLE"])
+        let beginning: JobBeginning? = word.map { $0 == "ONCE" ? .once : .repeatable }
+        let lease = try body.requiredString("jobLeaseToken")
+        return try await call.perform(Command(NoteJobBeginning(key, lease: lease, beginning: beginning)))
+    }
+
+    /// Many clients only log that a report was refused. Their job would time out and be done again for ever.
+    private static func notingRefusal(_ report: @escaping @Sendable (Call) async throws -> Response)
+        -> @Sendable (Call) async throws -> Response
+    {
+        { call in
+            do {
+                return try await report(call)
+            } catch let problem as Problem where problem.status == 400 || problem.status == 413 {
+                let note = NoteJobRefusal(
+                    try call.key("jobKey"),
+                    lease: try? call.object().lease(),
+                    reason: problem.detail
+                )
+                _ = try? await call.submitFurther(Command(note))
+                throw problem
+            }
+        }
+    }
 
     @Sendable
     private static func complete(_ call: Call) async throws -> Response {

@@ -75,9 +75,13 @@ struct ResolveCommand: AsyncParsableCommand {
             incidents of the matching active instances are resolved after you confirm their number; jobs without \
             retries then get one. Incidents in called processes are only reported.
 
+            If a step's outcome is unknown, check whether it has had its effect. Then choose --repeat or --continue. \
+            With --continue its result is null, unless --variables gives a "result".
+
             Examples:
               thalweg resolve 2251799813685290
               thalweg resolve 2251799813685290 --retries 3
+              thalweg resolve 2251799813685290 --continue --variables '{"result": {"status": 201}}'
               thalweg resolve --process order
 
             With --json each resolved incident is one line of JSON.
@@ -95,11 +99,26 @@ struct ResolveCommand: AsyncParsableCommand {
     @Option(help: "Set the retries of the incident's job first.")
     var retries: Int?
 
+    @Flag(name: .customLong("repeat"), help: "Repeat a step whose outcome is unknown.")
+    var repeats = false
+
+    @Flag(name: .customLong("continue"), help: "Continue without repeating a step whose outcome is unknown.")
+    var continues = false
+
+    @OptionGroup var variables: VariablesOption
+
     @OptionGroup var common: CommonOptions
 
     func validate() throws {
         try self.many.check(self.keys, needsActive: true)
         if self.isDryRun, !self.many.isUsed { throw ValidationError("--dry-run requires --process or --state.") }
+        if [self.repeats, self.continues, self.retries != nil].count(where: \.self) > 1 {
+            throw ValidationError("Use only one of --repeat, --continue and --retries.")
+        }
+        if self.many.isUsed, self.repeats || self.continues {
+            throw ValidationError("--repeat and --continue can only be used with incident keys.")
+        }
+        if self.variables.source != nil, !self.continues { throw ValidationError("--variables requires --continue.") }
         guard let retries else { return }
         try Self.require("--retries", retries, in: 1...1_000_000)
         if self.many.isUsed {
@@ -118,10 +137,11 @@ struct ResolveCommand: AsyncParsableCommand {
                 }
                 return try await session.change(self.many, change, isDryRun: self.isDryRun)
             }
+            let variables = try self.variables.load()
             try await session.forEach(self.keys) { key in
                 try await self.giveRetries(key, session)
                 do {
-                    try await session.connection.send(.resolve(key.text))
+                    try await session.connection.send(self.request(for: key, variables: variables))
                 } catch let failure as ClientFailure where failure.message.contains("update its retries") {
                     let text = "the job of incident \(key) has no retries left; run: thalweg resolve \(key) --retries 3"
                     throw ClientFailure(code: failure.code, message: text, status: failure.status)
@@ -129,6 +149,14 @@ struct ResolveCommand: AsyncParsableCommand {
                 try session.confirm("incidentKey", key, "resolved", "incident \(key) resolved")
             }
         }
+    }
+
+    private func request(for key: KeyArgument, variables: JSONValue?) -> APIRequest {
+        guard self.repeats || self.continues else { return .resolve(key.text) }
+        var body = JSONFields(texts: ["action": self.repeats ? "REPEAT" : "CONTINUE"])
+        body["variables"] = variables
+        let root = APIRequest.ownRoot
+        return APIRequest(.post, "incidents", key.text, "outcome", root: root, body: body, about: "incident \(key)")
     }
 
     private func giveRetries(_ key: KeyArgument, _ session: Session) async throws {

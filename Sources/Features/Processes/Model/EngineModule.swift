@@ -16,7 +16,7 @@ extension Module {
             Answer.DecisionResult.self,
         ],
         metrics: EngineCounters.all,
-        migrations: [LeaseSecretRecord.migration, UserTaskRecord.migration],
+        migrations: [LeaseSecretRecord.migration, UserTaskRecord.migration, LeaseSecretRecord.keyMigration],
         runtime: { _, environment in Engine(environment: environment.required(EngineEnvironment.self)) }
     )
 }

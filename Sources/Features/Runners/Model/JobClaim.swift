@@ -77,7 +77,8 @@ package struct JobLeaseReference: Hashable, Sendable, FieldCoded {
         guard let attempt = try state.attempt(ofLease: token, of: job) else {
             throw Rejection(.invalidState, "The token is not a lease of job \(key)")
         }
-        guard mayBeOver || job.state == .activated && attempt == job.activations && job.reservedFor == nil else {
+        let isHeld = job.state == .activated && job.reservedFor == nil || job.hasUnknownOutcome
+        guard mayBeOver || isHeld && attempt == job.activations else {
             throw Rejection(.invalidState, "This lease of job \(job.key) is over")
         }
         return (job, job.attempt(ofActivation: attempt))

@@ -36,7 +36,15 @@ package enum SQLJob: JobRules {
 
     /// A `query` may write too, as `INSERT … RETURNING` does.
     package static func isHarmlessToRepeat(_ with: JobArguments) throws -> Bool {
-        try with.flag("once") || with.text("query")?.drop(while: \.isWhitespace).prefix(6).lowercased() == "select"
+        guard try !with.flag("once") else { return true }
+        let text = try with.text("query")?.lowercased() ?? ""
+        let start = text.trimmingPrefix(#/(?:[\s(]|--[^\n\r]*|/\*[\s\S]*?\*/)*/#)
+        let words = start.split { !$0.isLetter && !$0.isNumber && $0 != "_" }
+        switch words.first {
+        case "select", "values", "table", "show": return !words.contains("into")
+        case "with": return !words.contains { ["insert", "update", "delete", "merge", "into"].contains($0) }
+        default: return false
+        }
     }
 
     package static func run(_ with: JobArguments, _ context: JobContext) async throws -> JSONValue {

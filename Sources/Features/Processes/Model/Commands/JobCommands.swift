@@ -3,7 +3,8 @@ package import Records
 extension EngineCommands {
     static let jobs: [any CommandKind.Type] = [
         Command.ActivateJobs.self, Command.CompleteJob.self, Command.FailJob.self, Command.ThrowJobError.self,
-        Command.JobChange.self, WatchJobs.self, KeyedActivation.self, ForwardJob.self,
+        Command.JobChange.self, WatchJobs.self, KeyedActivation.self, ForwardJob.self, NoteJobBeginning.self,
+        NoteJobRefusal.self, DecideOutcome.self,
     ]
 }
 

@@ -65,6 +65,12 @@ protocol UsesJobForwarding: PartUser {}
 extension UsesJobTickets { var jobTickets: JobTickets { part() } }
 extension UsesJobForwarding { var jobForwarding: JobForwarding { part() } }
 
+protocol UsesJobAttempts: PartUser {}
+extension UsesJobAttempts { var jobAttempts: JobAttempts { part() } }
+
+protocol UsesHeldReports: PartUser {}
+extension UsesHeldReports { var heldReports: HeldReports { part() } }
+
 protocol UsesJobs: PartUser {}
 extension UsesJobs { var jobs: Jobs { part() } }
 
@@ -213,5 +219,5 @@ extension Execution: UsesAdHocSubProcesses, UsesAddedGroups, UsesBatchOperations
     UsesServiceNodes, UsesServiceSelector, UsesSharedSettings, UsesSignals, UsesSlots, UsesStartTriggers,
     UsesSuspensions, UsesTimers, UsesTransfers, UsesTriggers, UsesUndo, UsesUndoLog, UsesUserTasks, UsesVariableLocks,
     UsesVariables, UsesJobAdmission, UsesJobForwarding, UsesJobPolls, UsesJobTickets, UsesMessageLookups,
-    UsesMessageWaits, UsesReplies
+    UsesMessageWaits, UsesReplies, UsesJobAttempts, UsesHeldReports
 {}

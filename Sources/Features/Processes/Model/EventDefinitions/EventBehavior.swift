@@ -123,7 +123,7 @@ enum EventBehaviors {
 
     /// The other kinds of deferred work.
     private static let otherResumables: [any Resumable.Type] = [
-        LoopBehavior.self, CompensationEvent.self, VariableChanges.self, KeptSignal.self,
+        LoopBehavior.self, CompensationEvent.self, VariableChanges.self, KeptSignal.self, HeldReport.self,
     ]
 
     static let resumable = {

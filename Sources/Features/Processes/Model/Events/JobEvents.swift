@@ -4,6 +4,7 @@ package import Records
 extension EngineEvents {
     static let jobs: [any EventKind.Type] = [
         JobCreated.self, JobActivated.self, JobEnded.self, JobChanged.self, JobDenied.self, LeaseSecretCreated.self,
+        LeaseSecretChanged.self, JobAttemptNoted.self, JobReportHeld.self, JobReportTaken.self,
     ]
 
     static let userTasks: [any EventKind.Type] = [
@@ -28,12 +29,14 @@ package struct JobActivated: EventKind, FieldCoded {
     package var worker = ""
     package var deadline: GroupTime = 0
     package var time: GroupTime = 0
+    package var hasPlainKey: Bool?
 
     package mutating func fields<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {
         try visitor.field("jobKey", &key)
         try visitor.field("worker", &worker)
         try visitor.field("deadline", &deadline)
         try visitor.field("time", &time)
+        try visitor.field("hasPlainKey", &hasPlainKey, since: 6)
     }
 
     package func apply(to state: any GroupState) throws {
@@ -43,6 +46,8 @@ package struct JobActivated: EventKind, FieldCoded {
             job.deadline = deadline
             job.activations &+= 1
             job.reservedFor = nil
+            (job.beginning, job.refusal) = (nil, nil)
+            job.hasPlainKey = job.hasPlainKey ?? hasPlainKey
             job.updatedAt = time
         }
     }
@@ -85,6 +90,27 @@ package struct JobChanged: ReplacesRow {
     package init(_ row: JobRecord) { self.row = row }
 
     package var due: Due? { row.deadline.map { .at($0) } }
+}
+
+/// What is known of a job's latest attempt has changed.
+struct JobAttemptNoted: EventKind, FieldCoded {
+    static let number: UInt64 = 941
+    static let since: FeatureLevel = 6
+    static let blank = Self()
+
+    var key = Key(0)
+    var beginning: JobBeginning?
+    var refusal: String?
+
+    mutating func fields<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {
+        try visitor.field("jobKey", &key)
+        try visitor.field("beginning", &beginning)
+        try visitor.field("refusal", &refusal)
+    }
+
+    func apply(to state: any GroupState) throws {
+        try state.rows(JobRecord.self).update(key) { ($0.beginning, $0.refusal) = (beginning, refusal) }
+    }
 }
 
 /// A listener's worker has denied a change.

@@ -4,7 +4,8 @@ import Records
 /// Runs operations on many instances, across groups. Each item is a separate command, so other work can run in between,
 /// and a failure does not affect the rest.
 struct BatchOperations: EnginePart, EmitsEvents, UsesTransaction, UsesIncidentResolution, UsesInstanceAuthorization,
-    UsesInstances, UsesJobs, UsesMigrations, UsesModifications, UsesRuleMigrations, UsesSuspensions, UsesTransfers
+    UsesInstances, UsesJobs, UsesMigrations, UsesModifications, UsesRuleMigrations, UsesSuspensions, UsesTransfers,
+    UsesJobAttempts
 {
     let core: Core<Self>
 
@@ -238,6 +239,7 @@ struct BatchOperations: EnginePart, EmitsEvents, UsesTransaction, UsesIncidentRe
 
     /// Adds a retry first, since operators cannot do that by hand for many jobs.
     private func resolveIncidentWithRetry(_ key: Key) throws {
+        try jobAttempts.checkOutcomeIsKnown(incident: key)
         if let jobKey = try state.incident(key)?.jobKey, let job = try state.job(jobKey), job.retries <= 0 {
             _ = try jobs.updateJob(jobKey, Command.JobChange(retries: 1), lease: nil)
         }

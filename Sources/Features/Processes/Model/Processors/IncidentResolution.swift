@@ -2,7 +2,7 @@ import BPMNModel
 
 /// Resolves an incident and repeats what failed.
 struct IncidentResolution: EnginePart, EmitsEvents, QueuesSteps, CallsBehaviors, UsesQuarantines, UsesServiceNodes,
-    UsesSuspensions, UsesUserTasks
+    UsesSuspensions, UsesUserTasks, UsesJobAttempts
 {
     let core: Core<Self>
 
@@ -20,12 +20,13 @@ struct IncidentResolution: EnginePart, EmitsEvents, QueuesSteps, CallsBehaviors,
         try suspensions.checkIsRunning(active.instance)
         if let jobKey = incident.jobKey, var job = try state.job(jobKey) {
             guard job.retries > 0 else {
+                try jobAttempts.checkOutcomeIsKnown(incident: key)
                 throw Rejection(
                     .invalidState,
                     "Job \(jobKey) has no retries left; update its retries, then resolve incident \(key)"
                 )
             }
-            job.state = .activatable
+            (job.state, job.beginning) = (.activatable, nil)
             job.updatedAt = now
             try emit(IncidentResolved(key: key, elementInstance: active.key))
             try emit(JobChanged(job))

@@ -17,7 +17,7 @@ struct JobForwarding: EnginePart, EmitsEvents, UsesTransaction {
         job.state = .activated
         job.mark = .timeoutUpdated
         job.worker = ""
-        job.reservedFor = address
+        (job.reservedFor, job.beginning) = (address, nil)
         // From 15 s to 16 min, so that a lost runner is noticed soon, and a busy one's backlog is seldom routed again.
         job.deadline = now.later(by: 15_000 << Int64(min(max(0, (job.forwards ?? 0) - 1), 6)))
         job.updatedAt = now

@@ -21,6 +21,7 @@ package enum EngineRecords {
         DecisionInstanceRecord.self, LeaseSecretRecord.self, UndoRecord.self, UndoValueRecord.self,
         ProviderHealthRecord.self, FailedExpressionRecord.self, MessageLookupRecord.self, PostponedInputRecord.self,
         DeferredReplyRecord.self, MissedMessageRecord.self, PollReceiptRecord.self, RetiredDefinitionRecord.self,
+        HeldReportRecord.self,
     ]
 
     /// The searchable views of these records.

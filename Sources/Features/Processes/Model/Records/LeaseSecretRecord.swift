@@ -11,11 +11,14 @@ package struct LeaseSecretRecord: Record, Hashable {
     var secret: [UInt8] = []
     /// Jobs up to this key counter are older than the secret. Their tokens are unsigned, so open leases stay valid.
     var lastUnsignedCounter: Int64 = 0
+    /// Instances up to this key counter are older than feature level 6. Their idempotency keys have no suffix.
+    var lastPlainKeyCounter: Int64?
 
     package mutating func fields<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {
         try visitor.field("id", &id)
         try visitor.blob("secret", &secret)
         try visitor.field("lastUnsignedCounter", &lastUnsignedCounter)
+        try visitor.field("lastPlainKeyCounter", &lastPlainKeyCounter, since: 6)
     }
 
     static let migration = Migration(level: 3, "create the secret that signs lease tokens") { transaction in
@@ -27,6 +30,13 @@ package struct LeaseSecretRecord: Record, Hashable {
         let row = LeaseSecretRecord(secret: secret, lastUnsignedCounter: transaction.keyCounter)
         try transaction.emit(LeaseSecretCreated(row))
     }
+
+    static let keyMigration = Migration(level: 6, "give new instances' idempotency keys a suffix") { transaction in
+        guard var row = try transaction.state.rows(LeaseSecretRecord.self).get(blank.id), row.lastPlainKeyCounter == nil
+        else { return }
+        row.lastPlainKeyCounter = transaction.keyCounter
+        try transaction.emit(LeaseSecretChanged(row))
+    }
 }
 
 struct LeaseSecretCreated: InsertsRow {
@@ -35,7 +45,24 @@ struct LeaseSecretCreated: InsertsRow {
     init(_ row: LeaseSecretRecord) { self.row = row }
 }
 
+struct LeaseSecretChanged: ReplacesRow {
+    static let number: UInt64 = 940
+    static let since: FeatureLevel = 6
+    var row: LeaseSecretRecord
+    init(_ row: LeaseSecretRecord) { self.row = row }
+}
+
 extension RecordStore {
+    /// What sets the idempotency keys of an instance apart; nil for one that started before feature level 6. The secret
+    /// differs between installations, and the start between a copy or a restored cluster and its original.
+    func keySuffix(of instance: ProcessInstanceRecord) throws -> String? {
+        guard let row = try rows(LeaseSecretRecord.self).get(LeaseSecretRecord.blank.id),
+            instance.key.counter > row.lastPlainKeyCounter ?? .max
+        else { return nil }
+        let text = "idempotency \(instance.key) \(instance.startedAt.rawValue)"
+        return Digest.hexadecimal(Array(Digest.signature(of: Array(text.utf8), key: row.secret).prefix(5)))
+    }
+
     /// The key counter at which the group reached feature level 3, and got its secret.
     func lastCounterBeforeLevel3() throws -> Int64 {
         try rows(LeaseSecretRecord.self).get(LeaseSecretRecord.blank.id)?.lastUnsignedCounter ?? 0

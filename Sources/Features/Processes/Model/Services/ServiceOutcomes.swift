@@ -111,7 +111,7 @@ extension ServiceNodes {
         var refused = job
         (refused.state, refused.mark, refused.deadline) = (.failed, .failed, nil)
         (refused.retries, refused.updatedAt) = (max(job.retries, 1), now)
-        refused.errorMessage = failure.message
+        (refused.errorMessage, refused.beginning) = (failure.message, nil)
         try emit(JobChanged(refused))
         try change(binding, to: binding.state, note: failure.message)
         try incidents.raise(failure, at: active.record, job: job)

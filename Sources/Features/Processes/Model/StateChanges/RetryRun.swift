@@ -73,7 +73,8 @@ private struct Move {
 }
 
 /// Carries out `RetryRun`.
-struct RunRetries: EnginePart, QueuesSteps, UsesTransaction, UsesIncidentResolution, UsesInstanceAuthorization,
+struct RunRetries: EnginePart, QueuesSteps, UsesTransaction, UsesIncidentResolution, UsesJobAttempts,
+    UsesInstanceAuthorization,
     UsesInstances, UsesLifecycle, UsesMappings, UsesMigrations, UsesModelChanges, UsesModifications, UsesPlacements,
     UsesVariables
 {
@@ -89,6 +90,7 @@ struct RunRetries: EnginePart, QueuesSteps, UsesTransaction, UsesIncidentResolut
                 "Run \(run.key) has no failed step. If a run that it calls has one, retry that"
             )
         }
+        for record in failed { try jobAttempts.checkOutcomeIsKnown(incident: record.incidentKey) }
         let skipped = try move.check()
         try authorization.authorizeMigration(of: run.key, to: target, move.instructions)
         try authorization.authorize(.repeatNode, on: run)

@@ -28,8 +28,18 @@ export const heading = ({ title, above, below, actions }) =>
 export const word = (group, value) =>
     hasText(`${group}.${value}`) ? t(`${group}.${value}`) : String(value).toLowerCase().replaceAll('_', ' ');
 
+/** Whether the step of an incident may have had its effect. The API has no type for that. */
+export const isOutcomeUnknown = ({ errorMessage }) => Boolean(errorMessage?.startsWith('OUTCOME_UNKNOWN: '));
+
+const errorTypeOf = incident => (isOutcomeUnknown(incident) ? 'OUTCOME_UNKNOWN' : incident.errorType);
+
+export const errorTitle = incident => word('error', errorTypeOf(incident));
+
 /** What an operator can do about an incident. */
-export const advice = ({ errorType }) => t(hasText(`advice.${errorType}`) ? `advice.${errorType}` : 'advice.other');
+export function advice(incident) {
+    const name = `advice.${errorTypeOf(incident)}`;
+    return t(hasText(name) ? name : 'advice.other');
+}
 
 const kinds = {
     ACTIVE: 'active',

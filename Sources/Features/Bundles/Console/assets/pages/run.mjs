@@ -7,14 +7,14 @@ import { bytes, duration } from '../figures.mjs';
 import { formButton } from '../forms.mjs';
 import { spread } from '../json.mjs';
 import { askToRun, cancelRun, outlineOf } from '../outline.mjs';
-import { button, card, columns, heading, link, moment, nothing, stateSign } from '../parts.mjs';
+import { button, card, columns, heading, isOutcomeUnknown, link, moment, nothing, stateSign } from '../parts.mjs';
 import { codeBlock, linkToItem, pollTime } from '../resources.mjs';
 import { mayOnInstances } from '../rights.mjs';
 import { linkTo, linkWith } from '../route.mjs';
 import { t } from '../text.mjs';
 import { editorLink } from './bundles.mjs';
 import { failedExpressions, loadFailedExpressions } from './failed-expressions.mjs';
-import { resolveIncident } from './resolution.mjs';
+import { resolveIncident, resolveLabel } from './resolution.mjs';
 import { loadLog, logCard } from './run-log.mjs';
 import { askToRetry } from './run-retry.mjs';
 import { comparison, isWaiting, loadGoodRun, loadTrace, timeline } from './run-steps.mjs';
@@ -60,7 +60,8 @@ function failure(console, incident) {
     const isResolvable = Boolean(incident.jobKey) || incident.errorType !== 'UNHANDLED_ERROR_EVENT';
     const mayRetry = isResolvable && mayOnInstances(console, 'UPDATE', incident.processDefinitionId);
     const isOld = isOwn && latest?.version > run.processDefinitionVersion;
-    const mayMove = mayRetry && isOld && allows(console, 'MODIFY');
+    const mayMove = mayRetry && isOld && !isOutcomeUnknown(incident) && allows(console, 'MODIFY');
+    const resolve = () => resolveIncident(console, incident);
     const move = () => askToRetry(console, run, latest, step);
     return h(
         'section',
@@ -72,7 +73,7 @@ function failure(console, incident) {
             'div',
             { class: 'actions' },
             mayMove && button(t('runs.retry-with', latest), move, { kind: 'primary' }),
-            mayRetry && button(t('runs.retry'), () => resolveIncident(console, incident), { disabled: console.isBusy }),
+            mayRetry && button(resolveLabel(incident, 'runs.retry'), resolve, { disabled: console.isBusy }),
             isOwn
                 ? editorLink(console, t('runs.fix'), (latest ?? run).processDefinitionKey, { step })
                 : link(t('runs.called'), linkTo('run', processInstanceKey)),

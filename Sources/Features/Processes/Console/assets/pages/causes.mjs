@@ -2,7 +2,7 @@
 
 import { h } from '../element.mjs';
 import { total } from '../figures.mjs';
-import { moment, word } from '../parts.mjs';
+import { errorTitle, moment } from '../parts.mjs';
 import { linkTo } from '../route.mjs';
 import { tenantInLink, tenantNote } from '../tenants.mjs';
 
@@ -82,7 +82,7 @@ export const causeRow = ({ key, size, first, latest }, now) =>
             h(
                 'span',
                 { class: 'what' },
-                h('strong', null, word('error', first.errorType)),
+                h('strong', null, errorTitle(first)),
                 h('span', { class: 'message' }, first.errorMessage),
                 h('small', null, placeOf(first), ' · ', moment(latest, now)),
             ),

@@ -3,13 +3,13 @@
 import { h } from '../element.mjs';
 import { count, counted, total } from '../figures.mjs';
 import { listTable } from '../list-table.mjs';
-import { advice, button, choice, heading, moment, nothing, word } from '../parts.mjs';
+import { advice, button, choice, errorTitle, heading, isOutcomeUnknown, moment, nothing } from '../parts.mjs';
 import { mayForMany, mayOnInstances } from '../rights.mjs';
 import { linkTo } from '../route.mjs';
 import { t } from '../text.mjs';
 import { askForMany } from './bulk.mjs';
 import { byCause, messagePattern, placeOf } from './causes.mjs';
-import { resolveIncident } from './resolution.mjs';
+import { resolveIncident, resolveLabel } from './resolution.mjs';
 
 const readLimit = 1_000;
 const shownLimit = 50;
@@ -52,7 +52,7 @@ function causeHead(console, cause) {
         h(
             'div',
             { class: 'what' },
-            h('h2', null, word('error', first.errorType)),
+            h('h2', null, errorTitle(first)),
             h('p', { class: 'message' }, first.errorMessage),
             h(
                 'p',
@@ -65,7 +65,8 @@ function causeHead(console, cause) {
             ),
             h('p', { class: 'advice' }, advice(first)),
         ),
-        mayForMany(console, 'resolve', first.processDefinitionId) &&
+        !isOutcomeUnknown(first) &&
+            mayForMany(console, 'resolve', first.processDefinitionId) &&
             button(
                 total(size) === '1' ? t('incidents.resolve') : t('incidents.resolve-all', { number: total(size) }),
                 () => askForMany(console, 'resolve', affected(cause)),
@@ -97,7 +98,7 @@ function causeInstances(console, { incidents, size }) {
                     kind: 'number',
                     cell: incident =>
                         mayOnInstances(console, 'UPDATE', incident.processDefinitionId) &&
-                        button(t('incidents.resolve'), () => resolveIncident(console, incident)),
+                        button(resolveLabel(incident), () => resolveIncident(console, incident)),
                 },
             ],
         }),

@@ -3,13 +3,13 @@
 import { h } from '../element.mjs';
 import { duration, total } from '../figures.mjs';
 import { jobColumns } from '../lists.mjs';
-import { advice, button, card, moment, nothing, stateSign, table, word } from '../parts.mjs';
+import { advice, button, card, errorTitle, moment, nothing, stateSign, table } from '../parts.mjs';
 import { mayOnInstances } from '../rights.mjs';
 import { linkTo } from '../route.mjs';
 import { t } from '../text.mjs';
 import { lockWaits } from './regions.mjs';
 import { changeText, withChanges } from './instance-changes.mjs';
-import { resolveIncident } from './resolution.mjs';
+import { resolveIncident, resolveLabel } from './resolution.mjs';
 
 const nameOf = ({ drawn }, id) => drawn.model?.elements.get(id)?.name ?? id;
 
@@ -31,12 +31,12 @@ export function incidents(console, data) {
                     h(
                         'div',
                         { class: 'what' },
-                        h('strong', null, nameOf(data, incident.elementId), ': ', word('error', incident.errorType)),
+                        h('strong', null, nameOf(data, incident.elementId), ': ', errorTitle(incident)),
                         h('span', { class: 'message' }, incident.errorMessage),
                         h('small', null, moment(incident.creationTime, console.now), ' · ', advice(incident)),
                     ),
                     mayOnInstances(console, 'UPDATE', incident.processDefinitionId) &&
-                        button(t('incidents.resolve'), () => resolveIncident(console, incident), { kind: 'primary' }),
+                        button(resolveLabel(incident), () => resolveIncident(console, incident), { kind: 'primary' }),
                 ),
             ),
         ),

@@ -81,6 +81,17 @@ export const instanceTexts = {
     'incidents.resolve': ['Retry', 'Erneut versuchen'],
     'incidents.resolve-all': ['Retry {number}', '{number} erneut versuchen'],
     'incidents.resolved': ['The step runs again.', 'Der Schritt läuft erneut.'],
+    'outcome.decide': ['Decide…', 'Entscheiden …'],
+    'outcome.text': [
+        'The step {step} began, and its runner has not reported its end. Check in the target system whether it has had its effect.',
+        'Der Schritt {step} hat begonnen, und sein Runner hat kein Ende gemeldet. Prüfen Sie im Zielsystem, ob er gewirkt hat.',
+    ],
+    'outcome.action': ['What is to happen', 'Was geschehen soll'],
+    'outcome.repeat': ['Repeat the step', 'Schritt wiederholen'],
+    'outcome.continue': ['Continue without it', 'Ohne ihn fortfahren'],
+    'outcome.result': ['Its result for later steps, as JSON', 'Sein Ergebnis für spätere Schritte, als JSON'],
+    'outcome.confirm': ['Apply', 'Übernehmen'],
+    'outcome.continued': ['The instance continues after the step.', 'Die Instanz läuft nach dem Schritt weiter.'],
     'instance.title': ['Instance {key}', 'Instanz {key}'],
     'instance.unknown': ['There is no instance {key}', 'Es gibt keine Instanz {key}'],
     'instance.unknown-advice': [

@@ -31,6 +31,7 @@ export const stateTexts = {
     'role.joining': ['Joining', 'Tritt bei'],
     'role.leaving': ['Leaving', 'Tritt aus'],
     'error.JOB_NO_RETRIES': ['Job failed, no retries left', 'Auftrag gescheitert, keine Versuche übrig'],
+    'error.OUTCOME_UNKNOWN': ['Outcome unknown', 'Ausgang unbekannt'],
     'error.IO_MAPPING_ERROR': ['Variable mapping failed', 'Zuordnung von Variablen gescheitert'],
     'error.CONDITION_ERROR': ['Condition failed', 'Bedingung gescheitert'],
     'error.EXTRACT_VALUE_ERROR': ['Expression failed', 'Ausdruck gescheitert'],
@@ -57,6 +58,10 @@ export const stateTexts = {
     'time.now': ['now', 'jetzt'],
     'time.ago': ['{duration} ago', 'vor {duration}'],
     'time.in': ['in {duration}', 'in {duration}'],
+    'advice.OUTCOME_UNKNOWN': [
+        'Check whether the step has had its effect. Then repeat it, or continue without it.',
+        'Prüfen Sie, ob der Schritt gewirkt hat. Wiederholen Sie ihn dann, oder fahren Sie ohne ihn fort.',
+    ],
     'advice.JOB_NO_RETRIES': [
         'Fix what the worker needs, then retry the job.',
         'Beheben Sie, was dem Worker fehlt, und lassen Sie den Auftrag erneut versuchen.',
