@@ -3,6 +3,7 @@
 import itertools
 import json
 import os
+import ssl
 import threading
 import unittest
 import urllib.parse
@@ -62,7 +63,7 @@ class Echo:
     `serve` gives a path a fixed response.
     """
 
-    def __init__(self, add_cleanup):
+    def __init__(self, add_cleanup, certificate=None):
         self.requests = requests = []
         self.fixed = fixed = {}
         ended = threading.Event()
@@ -97,11 +98,15 @@ class Echo:
                 pass
 
         server = ThreadingHTTPServer(("127.0.0.1", 0), Handler)
+        if certificate:
+            context = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+            context.load_cert_chain(*certificate)
+            server.socket = context.wrap_socket(server.socket, server_side=True)
         threading.Thread(target=server.serve_forever, args=[0.02], daemon=True).start()
         for step in (server.server_close, server.shutdown, ended.set):
             add_cleanup(step)
         self.host = f"127.0.0.1:{server.server_port}"
-        self.url = f"http://{self.host}"
+        self.url = f"http{'s' if certificate else ''}://{self.host}"
 
     def serve(self, path, body, *headers):
         self.fixed[path] = (body if isinstance(body, bytes) else json.dumps(body).encode(), headers)

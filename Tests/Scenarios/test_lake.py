@@ -114,6 +114,12 @@ class Lake(unittest.TestCase):
         for text in ["SecretWord", "excluded-text", "masked-text"]:
             self.assertEqual(self.reader("files_with", self.lake, text), [])
 
+    def test_other_users_cannot_read_it(self):
+        self.api.call("POST", "/thalweg/v1/lake/flush", {})
+        paths = [self.lake, *self.lake.rglob("*")]
+        self.assertGreater(len(paths), 3)
+        self.assertEqual([path for path in paths if path.stat().st_mode & 0o007], [])
+
     def test_erasure_leaves_no_bytes(self):
         self.api.deploy(one_task("person"))
         (erased,) = finish(self.api, "person", variables={"name": "Erased Person"}, businessId="Erased Person")

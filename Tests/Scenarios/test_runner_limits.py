@@ -10,7 +10,15 @@ from contextlib import closing
 
 from connectors import REST, Echo, task_model
 from ftps_nodes import PASSWORD, Nodes
-from harness import TIMEOUT_SECONDS, binary_under_test, long, start_thalweg, temporary_folder, wait_for
+from harness import (
+    TIMEOUT_SECONDS,
+    binary_under_test,
+    long,
+    make_certificate,
+    start_thalweg,
+    temporary_folder,
+    wait_for,
+)
 from plugin_support import Plugins, lab
 
 
@@ -22,9 +30,12 @@ class TenantTests(unittest.TestCase):
             (cls.folder / name).mkdir()
         (cls.folder / "jobs/before.csv").write_text("of whoever wrote it")
         folders = [cls.folder / "jobs", f"*={cls.folder}/shared", f"north={cls.folder}/north", f"south={cls.folder}/south"]
+        certificate = make_certificate(cls.folder)
+        cls.secure = Echo(cls.addClassCleanup, certificate)
         allowed = {
+            "trust": certificate[:1],
             "allow-folder": folders,
-            "allow-host": [f"north={cls.server.host}"],
+            "allow-host": [f"north={cls.server.host}", f"north={cls.secure.host}"],
             "allow-command": ["north=/bin/sh", "west=/bin/sh", "<default>=/bin/sh", "/bin/sleep"],
             # No job of this tenant has to finish in time.
             "max-time": ["5m", "east=1s"],
@@ -72,7 +83,7 @@ class TenantTests(unittest.TestCase):
         self.run_step("<default>", file={"action": "write", "path": "@archive/old.csv", "content": "no tenant's"})
 
     def test_a_program_reads_nothing_of_the_node_or_of_other_tenants(self):
-        jobs, data = self.folder / "jobs", self.thalweg.root / "data"
+        jobs, data = self.folder / "jobs", self.thalweg.root / "node1"
         self.assertTrue((data / "format").exists())
         (self.folder / "north/secret.txt").write_text("north")
         for tenant in ("<default>", "west"):
@@ -116,6 +127,12 @@ class TenantTests(unittest.TestCase):
         self.assertEqual(len(self.server.requests) - before, 1)
         self.assertTrue(works("north"))
         self.assertGreater(len(self.server.requests) - before, 1)
+
+    def test_no_redirect_leaves_tls(self):
+        self.assertEqual(self.run_step("north", http={"url": f"{self.server.url}?to={self.secure.url}"})["status"], 200)
+        before = len(self.server.requests)
+        self.assertIn("has no TLS", self.run_step("north", http={"url": f"{self.secure.url}?to={self.server.url}"}))
+        self.assertEqual(len(self.server.requests), before)
 
     def test_connectors(self):
         path = self.thalweg.root / "fetch.bpmn"

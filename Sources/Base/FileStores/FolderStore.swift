@@ -10,7 +10,7 @@ struct FolderStore: FileStore {
         try Files.makeFolder(root)
         // This also closes what is there already. It fails in another user's folder, whose rights are that user's choice.
         var facts = stat()
-        if stat(root, &facts) == 0, facts.st_mode & S_ISVTX == 0 { chmod(root, facts.st_mode & 0o7700) }
+        if stat(root, &facts) == 0, facts.st_mode & S_ISVTX == 0 { chmod(root, facts.st_mode & 0o7770) }
         try? FileReplacement.synchronize(folder: root + "/..")
     }
 
@@ -83,7 +83,7 @@ struct FolderStore: FileStore {
         let parts = path.split(separator: "/")
         var folder = root
         for part in parts.dropLast() {
-            if mkdir("\(folder)/\(part)", 0o777) == 0 {
+            if mkdir("\(folder)/\(part)", 0o770) == 0 {
                 try FileReplacement.synchronize(folder: folder)
             } else if case let number = errno, number != EEXIST {
                 throw SystemFailure.system("make the folder '\(folder)/\(part)'", number)

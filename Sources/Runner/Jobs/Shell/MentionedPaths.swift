@@ -39,7 +39,7 @@ struct MentionedPaths {
     private mutating func scan(_ text: [UInt8]) {
         for start in text.indices where text[start] == Self.slash && Self.beginsPath(at: start, in: text) {
             let rest = text[start...]
-            let word = rest.prefix(1_024).prefix { $0 == Self.slash || Self.isPartOfName($0) }
+            let word = rest.prefix(1_024).prefix { "/@".utf8.contains($0) || Self.isPartOfName($0) }
             let path = AllowedFolders.plain(String(decoding: word, as: UTF8.self))
             if named.count < Self.otherLimit { named.insert(path) }
             if let folder = folders.first(where: { Self.text(rest, beginsWith: $0) }) {
