@@ -1010,8 +1010,8 @@ let targets: [Target] = [
         "Features/Schedules/Model",
         named: "Schedules",
         uses: [
-            "BPMNModel", "EventStream", "FEEL", "Hashing", "Identifiers", "JSON", "Objects", "PluginManifest",
-            "ProcessEngine", "Records", "Runners", "StateMachine", "Subscriptions",
+            "BPMNModel", "Encodings", "EventStream", "FEEL", "Hashing", "Identifiers", "JSON", "Objects",
+            "PluginManifest", "ProcessEngine", "Records", "Runners", "StateMachine", "Subscriptions",
         ]
     ),
     .library(

@@ -66,6 +66,10 @@ package final class Watch: Sendable {
     /// Unique in the cluster: a schedule that is deleted and created again has another.
     package let scheduleKey: String
     package let tenantID: String
+    /// Milliseconds since 1970 at which the settings were saved, or earlier ones that were never watched.
+    package let savedAt: Int64?
+    /// A restored cluster has a new one. Nil, like `savedAt`, if the node is of an earlier release.
+    package let clusterID: String?
     /// The object under the trigger's kind, as the user wrote it, with durations like `PT5S`. The model has checked it.
     package let settings: JSONValue
     /// Its attempt holds the trigger's connection, and has a higher `number` than that of every earlier holder.
@@ -78,6 +82,8 @@ package final class Watch: Sendable {
         schedule = grant["name"]?.stringValue ?? ""
         scheduleKey = grant["scheduleKey"]?.stringValue ?? ""
         tenantID = grant["tenantId"]?.stringValue ?? ""
+        savedAt = grant["savedAt"]?.int64Value
+        clusterID = grant["clusterId"]?.stringValue
         settings = grant["settings"] ?? .null
         stored = Mutex(grant["cursor"] ?? .null)
         (self.context, self.channel) = (context, channel)
@@ -150,8 +156,14 @@ package final class Watch: Sendable {
             return ready
         }
         let name = "\(schedule)/\(Digest.hexadecimal(Digest.of(json))).json"
-        let object = try await store(collection: Self.eventCollection, name: name, contentType: "application/json") {
-            try $0.write(json)
+        let object: (path: String, size: Int)
+        do {
+            object = try await store(collection: Self.eventCollection, name: name, contentType: "application/json") {
+                try $0.write(json)
+            }
+        } catch let failure as JobFailure {
+            // With this code, a plug-in knows that nothing of its batch was delivered.
+            throw JobFailure("NOT_STORED", "A large event cannot be stored: \(failure)")
         }
         var reference = JSONObject()
         reference.set("eventPath", .string(object.path))

@@ -210,6 +210,7 @@ package final class RunningPlugin: Sendable {
             "connection": try connection(of: watch.context.attempt), "cursor": watch.cursor,
             "schedule": .string(watch.schedule), "scheduleKey": .string(watch.scheduleKey),
             "tenantId": .string(watch.tenantID), "eventFolder": .string(watch.eventFolder),
+            "savedAt": watch.savedAt.map { .int($0) } ?? .null,
         ])
         let requests = HostRequests(manifest.needs, watch.context, arguments: given, watch: watch)
         _ = try await call("trigger", parameters, requests)

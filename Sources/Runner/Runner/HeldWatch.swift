@@ -15,6 +15,7 @@ final class HeldWatch: WatchChannel {
         var sequence = 0
         var note: String?
         var warning: String?
+        var filtered: Int64 = 0
     }
 
     /// A watcher that connects and then fails on the same event each time must not look as if it had recovered.
@@ -47,7 +48,10 @@ final class HeldWatch: WatchChannel {
     var failure: JobFailure? { self.state.withLock { $0.failure } }
 
     var note: String? {
-        let texts = self.state.withLock { [$0.note, $0.warning] }.compactMap { $0 }
+        let texts = self.state.withLock {
+            [$0.note, $0.filtered > 0 ? "filtered out: \($0.filtered)" : nil, $0.warning]
+        }
+        .compactMap { $0 }
         return texts.isEmpty ? nil : texts.joined(separator: "; ")
     }
 
@@ -146,6 +150,7 @@ final class HeldWatch: WatchChannel {
             self.markHealthy()
             let taken = Int(answer.member("taken")?.int64Value ?? 0)
             created += Int(answer.member("created")?.int64Value ?? 0)
+            self.state.withLock { $0.filtered += answer.member("filtered")?.int64Value ?? 0 }
             rest = rest.dropFirst(taken)
             guard answer.text("result") == "QUEUE_FULL" else { continue }
             wait = taken > 0 ? .milliseconds(50) : min(wait * 2, .seconds(1))

@@ -178,9 +178,14 @@ private final class Trial {
         try world.send(ReviewQuotas(limited: []))
         try world.send(PauseSchedule(resuming: target, catchesUp: false))
         for name in Set(try world.letters.map(\.scheduleName)).sorted() {
-            try world.send(
-                ChangeTriggerLetters(ScheduleAddress(name, tenantID: Self.tenantID), letter: nil, isReplay: true)
+            var command = ChangeTriggerLetters(
+                ScheduleAddress(name, tenantID: Self.tenantID),
+                letter: nil,
+                isReplay: true
             )
+            while let last = try world.send(command)?.as(ScheduleAnswer.self)?.known, last != 0 {
+                command.after = Key(last)
+            }
         }
         try world.pass(seconds: 6)
         while case let instances = try running, !instances.isEmpty {
@@ -211,6 +216,6 @@ private final class Trial {
         #expect(Set(known).count == known.count && accepted.isSuperset(of: known))
         #expect(known.count + missed + skipped == accepted.count && !accepted.isEmpty)
         #expect(limits == .skipping || skipped == 0)
-        #expect(missed == 0 || [EventSource.after, .message, .object].contains(source))
+        #expect(missed == 0)
     }
 }

@@ -60,12 +60,12 @@ import Testing
         #expect(try world.send(offer)?.as(FileVerdict.self)?.place == .failed)
     }
 
-    @Test func `at the limit a webhook is refused, and a message is missed only if it cannot start`() throws {
+    @Test func `at the limit a webhook is refused, and a message that cannot start is still kept`() throws {
         try save(.webhook)
         #expect(try send(.webhook, "bad1", "bad2", "good") == [true, true, false])
         try save(.message)
         try send(.message, "bad3", "good")
-        #expect(try world.runs.map(\.state) == [.failed, .failed, .missed, .running] && world.letters.count == 2)
+        #expect(try world.runs.map(\.state) == [.failed, .failed, .failed, .running] && world.letters.count == 3)
     }
 
     @Test(arguments: [(EventSource.message, 64), (.event, 256)])

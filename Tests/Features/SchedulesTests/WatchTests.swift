@@ -185,7 +185,9 @@ import Testing
 
     @Test func `an idle watch writes two events every ten seconds, and its holder keeps it`() throws {
         try world.save(Self.mailbox)
-        let (token, before) = (try take(), world.eventCount)
+        let token = try take()
+        try poll(running: token) { $0.healthy = [token] }
+        let before = world.eventCount
         for _ in 0..<110 {
             try world.pass(seconds: 1)
             #expect(try poll("b") == nil && poll(running: token) == token)
@@ -217,7 +219,7 @@ import Testing
         try world.pass(seconds: 600)
         #expect(try poll() == nil && isLost(token) && state == .paused && reason == "holiday")
         try world.send(PauseSchedule(resuming: address, catchesUp: false))
-        #expect(try poll() != nil && state == .active)
+        #expect(try poll() != nil && state == .starting)
     }
 
     @Test func `a deleted schedule leaves nothing, and its token is no good for its successor`() throws {
@@ -251,10 +253,12 @@ import Testing
 
     @Test func `a watch that nobody takes says so, and is broken after a minute`() throws {
         try world.save(Self.mailbox)
-        #expect(try reason?.contains("no runner takes '\(Self.type)'") == true && state == .active)
+        #expect(try reason?.contains("no runner takes '\(Self.type)'") == true && state == .starting)
         try world.pass(seconds: 60)
         #expect(try state == .broken)
-        try poll()
+        let token = try take()
+        #expect(try state == .starting)
+        try poll(running: token) { $0.healthy = [token] }
         #expect(try state == .active && reason == nil)
     }
 

@@ -31,9 +31,18 @@ enum DeadLetterRoutes {
             note: "All of them, unless one is named"
         ) { call in
             let letter = try call.object(isRequired: false).key("deadLetterKey")
-            let command = ChangeTriggerLetters(try ScheduleRoutes.address(call), letter: letter, isReplay: isReplay)
-            let answer = try await ScheduleRoutes.answer(to: command, call)
-            return .json(JSONValue(members: ["count": .int(answer.queued)]))
+            var command = ChangeTriggerLetters(try ScheduleRoutes.address(call), letter: letter, isReplay: isReplay)
+            var answer = try await ScheduleRoutes.answer(to: command, call)
+            var count = answer.queued
+            while answer.known != 0 {
+                command.after = Key(answer.known)
+                guard let next = try await call.submitFurther(Command(command)).as(ScheduleAnswer.self) else {
+                    throw Call.unexpectedAnswer(ChangeTriggerLetters.name)
+                }
+                answer = next
+                count += next.queued
+            }
+            return .json(JSONValue(members: ["count": .int(count)]))
         }
     }
 }

@@ -29,7 +29,7 @@ enum ScheduleRoutes {
         "overlap?": .words(["skip", "queue-one", "queue-all", "cancel-other", "allow"]),
         "onFailure?": .words(["hold", "continue"]), "expect?": ["successEvery? finishWithin?": .name],
         "maxRunning? keepRuns?": .integer(in: 1...1_000), "maxQueued?": .integer(in: 0...1_000),
-        "webhook?": ["secret?": .name], "message?": ["name": .name],
+        "webhook?": ["secret?": .name, "deduplicateBy?": .words(["idAndContent", "id"])], "message?": ["name": .name],
         "publish?": ["name correlationKey": .name, "timeToLive?": .name],
         "file?": [
             "pattern? stableFor? connection? runner? pollEvery? path? moveTo? collection?": .name,
@@ -37,7 +37,7 @@ enum ScheduleRoutes {
         ],
         "database?": ["connection table": .name, "key?": [.name], "runner? pollEvery?": .name],
         "event?": ["type": .name, "source? subject? filter?": .name],
-        "plugin?": ["trigger": .name, "connection? runner?": .name, "with?": .variables],
+        "plugin?": ["trigger": .name, "connection? runner? filter?": .name, "with?": .variables],
         "mailbox?": [
             "connection": .name, "runner? pollEvery? folder? moveTo? collection?": .name,
             "deduplicateBy?": .words(["content", "messageId"]),

@@ -1,3 +1,4 @@
+import Gateway
 import HTTPAPI
 import HTTPMessages
 import JSON
@@ -39,7 +40,7 @@ enum WatchRoutes {
             query: .inTenant,
             gives: [
                 "name tenantId processDefinitionId": .text, "scheduleKey": .key, "settings": .variables,
-                "cursor": .anything,
+                "cursor": .anything, "savedAt": .integer, "clusterId": .text,
                 "connection": (["name type": .text, "settings secrets": .variables] as Shape).orNull,
             ],
             note: "For the holder of the watch; also needs `REVEAL` on `SECRET`",
@@ -57,7 +58,7 @@ enum WatchRoutes {
                 "events?": [["id": .name, "trigger?": .anything, "position?": .variables, "failure?": .name]],
             ],
             query: .inTenant,
-            gives: ["result": .words(results.values.sorted()), "taken? created? room?": .integer],
+            gives: ["result": .words(results.values.sorted()), "taken? created? filtered? room?": .integer],
             note: "For the holder of the watch; 409 once it is lost. Of up to 100 `events`, the first `taken` are done",
             handler: deliver
         ),
@@ -78,9 +79,13 @@ enum WatchRoutes {
     private static func seek(_ call: Call) async throws -> Response {
         let given = try call.object().requiredString("to")
         let time = DateTime.milliseconds(given).map { DateTime.text($0) }
-        let isOffsets = given.wholeMatch(of: #/[0-9]{1,9}=[0-9]{1,18}(?:,[0-9]{1,9}=[0-9]{1,18})*/#) != nil
+        let isOffsets = given.split(separator: ",", omittingEmptySubsequences: false).allSatisfy {
+            $0.wholeMatch(of: #/(?:[A-Za-z0-9._\-]{1,249}:)?[0-9]{1,9}=[0-9]{1,18}/#) != nil
+        }
         guard time != nil || isOffsets || ["earliest", "latest", "retained"].contains(given) else {
-            throw Problem.invalid("'to' must be earliest, latest, retained, a time, or offsets like 0=120,1=97")
+            throw Problem.invalid(
+                "'to' must be earliest, latest, retained, a time, or offsets like 0=120,1=97 or orders:0=120"
+            )
         }
         return try await call.perform(Command(SeekWatch(try ScheduleRoutes.address(call), to: time ?? given)))
     }
@@ -108,6 +113,7 @@ enum WatchRoutes {
         let token = try call.object().requiredString("watchToken")
         let command = OpenWatch(try ScheduleRoutes.address(call), token: token)
         var grant = try await answer(to: command, call).objectValue ?? JSONObject()
+        grant.set("clusterId", .string(await call.backend.status.clusterStatus().clusterID))
         guard let name = grant["connection"]?.stringValue, !name.isEmpty else {
             grant.set("connection", .null)
             return .json(JSONValue.object(grant))

@@ -44,6 +44,7 @@ extension Module {
             ),
         ],
         migrations: [Scheduler.wakingQueues],
+        featureLevel: 6,
         link: { group, environment in
             ScheduledInstances.observeInstances(in: &environment)
             if group == Scheduler.home { Scheduler.observeObjects(in: &environment) }

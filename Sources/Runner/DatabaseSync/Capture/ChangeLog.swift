@@ -199,13 +199,13 @@ struct ChangeLog {
         }
     }
 
-    private func fits(_ key: [Column], _ session: any DatabaseSession) throws -> Bool {
+    func fits(_ key: [Column], _ session: any DatabaseSession) throws -> Bool {
         guard let columns = try keyColumns(in: session), columns.names == key.names else { return false }
         return dialect == .sqlite || zip(columns, key).allSatisfy { $0.description.type == $1.description.type }
     }
 
     /// Keeps other jobs from changing the same triggers. MariaDB commits each such statement at once.
-    private func exclusively(_ session: any DatabaseSession, _ body: () throws -> Void) throws {
+    func exclusively(_ session: any DatabaseSession, _ body: () throws -> Void) throws {
         let name = SQLValue.text(table.name)
         guard dialect == .mysql else {
             return try session.altering {

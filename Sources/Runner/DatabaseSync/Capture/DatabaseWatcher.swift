@@ -18,6 +18,10 @@ package struct DatabaseWatcher: TriggerWatcher {
     private let session: any DatabaseSession
     private let name: String
     private let log: ChangeLog
+    /// What tells its change table from that of another cluster's trigger with the same name.
+    private let suffix: String
+    /// That other table, until its own exists.
+    private var inherited: ChangeLog?
     private var key: [Column] = []
 
     package static func isAllowed(by allowances: Allowances) -> Bool {
@@ -37,7 +41,19 @@ package struct DatabaseWatcher: TriggerWatcher {
         }
         (self.watch, name) = (watch, try watch.arguments.required("table"))
         session = try Database(connection, watch.context).copyingRows.open()
-        log = try ChangeLog(of: TableName(name), for: "\(watch.schedule)\n\(watch.tenantID)", in: session)
+        let (table, owner) = (TableName(name), "\(watch.schedule)\n\(watch.tenantID)")
+        let plain = try ChangeLog(of: table, for: owner, in: session)
+        suffix = try Self.suffix(beside: plain, watch, session)
+        log = suffix.isEmpty ? plain : try ChangeLog(of: table, for: "\(owner)\n\(suffix)", in: session)
+        if try !suffix.isEmpty && log.keyColumns(in: session) == nil { inherited = plain }
+    }
+
+    /// The choice is kept in the cursor, so a restored cluster goes on with its table although it has a new id.
+    private static func suffix(beside plain: ChangeLog, _ watch: Watch, _ session: any DatabaseSession) throws -> String
+    {
+        let chosen = watch.cursor.objectValue?["changeTable"]?.stringValue
+        guard let cluster = watch.clusterID, chosen ?? "" == "" else { return chosen ?? "" }
+        return try plain.claim(for: cluster, takesOver: chosen != nil, in: session) ? "" : cluster
     }
 
     private mutating func run() throws {
@@ -74,6 +90,12 @@ package struct DatabaseWatcher: TriggerWatcher {
         }
         key = wanted
         try log.upgrade(on: table, key: key, notifies: true, in: session)
+        // The other cluster may be gone, and this one its successor.
+        if let inherited { try log.copyEntries(of: inherited, key: key, in: session) }
+        inherited = nil
+        guard watch.clusterID != nil else { return }
+        let cursor = JSONValue(members: ["changeTable": .string(suffix)])
+        try session.attempt.wait { [watch] in try await watch.save(cursor: cursor) }
     }
 
     /// An id is the batch's last sequence number and a random part, because a restored database repeats the numbers.

@@ -102,19 +102,17 @@ package struct DeliverWebhook: ScheduleCommand {
         let schedule = LiveSchedule(row, in: transaction)
         let details = JSONValue(members: ["id": .string(id), "body": try content()])
         let run = schedule.run(for: id, cause: .webhook, details: details.serialized(), by: transaction.caller)
-        var answer = ScheduleAnswer(key: row.key, outcome: .duplicate)
-        if try schedule.isRepetition(run) {
-            try schedule.noteRepetition(run)
-        } else {
+        let definition = try schedule.definition
+        let compared = (definition.trigger as? WebhookTrigger)?.ignoresContent == true ? nil : run.variables
+        // A request that somebody has recorded is known for as long as its timestamp would pass.
+        let memory = max(definition.memory, 2 * Self.tolerance + 1)
+        let outcome = try schedule.admitOnce(run, content: compared, remembering: memory) {
             guard !schedule.isFullOfLetters, try schedule.hasRoom || row.limits.queued == 0 else {
                 throw schedule.queueIsFull
             }
-            // A request that somebody has recorded is known for as long as its timestamp would pass.
-            let memory = max(try ScheduleDefinition(row.definition).memory, 2 * Self.tolerance + 1)
-            answer.outcome = try schedule.deliver(run, remembering: memory) == nil ? .skipped : .created
         }
         try schedule.save()
-        return .content(answer)
+        return .content(ScheduleAnswer(key: row.key, outcome: outcome))
     }
 
     /// Marks the request as verified for as long as the webhook has this secret, if one of the signatures is valid.

@@ -18,6 +18,8 @@ package struct DeliveryRecord: Hashable, Sendable {
     /// Until then the same event starts nothing.
     var repeatsUntil: GroupTime = 0
     var expiresAt: GroupTime = 0
+    /// A digest of the event, unless its id alone identifies it.
+    var content: String?
 }
 
 extension DeliveryRecord: Record {
@@ -42,6 +44,7 @@ extension DeliveryRecord: Record {
         try visitor.field("outcome", &outcome)
         try visitor.field("repeatsUntil", &repeatsUntil)
         try visitor.field("expiresAt", &expiresAt)
+        try visitor.field("content", &content, since: 6)
     }
 }
 

@@ -11,7 +11,7 @@ package enum RunState: UInt8, NumberedWord, CaseIterable {
     case failed = 4
     /// Left out on purpose.
     case skipped = 5
-    /// Not fired in time, or an event that could neither start nor be kept.
+    /// Not fired in time.
     case missed = 6
 
     var isOver: Bool { self != .queued && self != .running }

@@ -10,6 +10,8 @@ package enum ScheduleState: UInt8, NumberedWord {
     /// Its instants cannot be worked out, as when its zone is gone. It is tried again every minute.
     /// Or the watch of its trigger has been down for a minute, or its events wait for a process that can be started.
     case broken = 3
+    /// Its trigger was saved, and no runner listens for it yet.
+    case starting = 4
 }
 
 /// The part of a schedule's row that changes as it fires.
@@ -153,7 +155,10 @@ extension View {
             ViewField("calendar", .string, isNullable: true),
             ViewField(
                 "state",
-                words: [ViewWord("ACTIVE", 0), ViewWord("PAUSED", 1), ViewWord("FINISHED", 2), ViewWord("BROKEN", 3)]
+                words: [
+                    ViewWord("ACTIVE", 0), ViewWord("PAUSED", 1), ViewWord("FINISHED", 2), ViewWord("BROKEN", 3),
+                    ViewWord("STARTING", 4),
+                ]
             ),
             ViewField("reason", .string, isNullable: true),
             ViewField("nextRunDate", .date, isNullable: true),

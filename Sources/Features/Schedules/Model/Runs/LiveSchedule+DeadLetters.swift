@@ -4,6 +4,7 @@ import StateMachine
 
 /// Keeps the events that cannot start, until an operator replays or discards them.
 extension LiveSchedule {
+    /// It stops only the sources that can wait. An event that was accepted is always kept.
     var isFullOfLetters: Bool {
         guard let count = progress.deadLetters, let scheduler = try? transaction.runtime(Scheduler.self) else {
             return false
@@ -12,16 +13,16 @@ extension LiveSchedule {
     }
 
     /// Whether an event that finds the queue full becomes a dead letter. Without a queue, the policy skips it.
-    var keepsSurplus: Bool { row.source != nil && row.limits.queued > 0 && !isFullOfLetters }
+    var keepsSurplus: Bool { row.source != nil && row.limits.queued > 0 }
 
     /// For sources that can wait.
     var takesEvent: Bool { get throws { try !isFullOfLetters && hasRoom } }
 
-    var deadLetters: [TriggerLetterRecord] {
-        get throws {
-            guard progress.deadLetters != nil else { return [] }
-            return try state.rows(TriggerLetterRecord.self).scan(TriggerLetterRecord.ofSchedule, [.key(row.key)])
-        }
+    /// The oldest first.
+    func deadLetters(after key: Key? = nil, limit: Int = .max) throws -> [TriggerLetterRecord] {
+        guard progress.deadLetters != nil else { return [] }
+        return try state.rows(TriggerLetterRecord.self)
+            .scan(TriggerLetterRecord.ofSchedule, [.key(row.key)], after: key, limit: limit)
     }
 
     /// Keeps an event that does not get into the queue.
@@ -38,10 +39,6 @@ extension LiveSchedule {
         let reason = String(refusal.unicodeScalars.prefix(500))
         guard run.cause.isEvent, !run.variables.isEmpty else {
             return try end(run, as: .failed, reason: reason)
-        }
-        // Sources that can wait add nothing at the limit, so only their queued events exceed it.
-        guard run.cause.canWait || !isFullOfLetters else {
-            return try end(run, as: .missed, reason: "the list of dead letters is full. " + reason)
         }
         let letter = TriggerLetterRecord(
             key: run.key,

@@ -5,6 +5,9 @@ import Subscriptions
 
 /// Deletes a schedule without losing the events that it has accepted.
 extension LiveSchedule {
+    /// They go in one entry of the log.
+    private static let mostRemovedLetters: Int64 = 10_000
+
     private var hasSubscription: Bool {
         get throws { try transaction.subscription(ofSchedule: row.name, tenantID: row.tenantID) != nil }
     }
@@ -58,7 +61,10 @@ extension LiveSchedule {
 
     /// Removes the schedule with all that it has. It must not be saved afterwards.
     func remove() throws {
-        for letter in try deadLetters { try discard(letter) }
+        if let count = progress.deadLetters, count > Self.mostRemovedLetters {
+            throw Rejection(.invalidState, "'\(row.name)' has \(count) dead letters. Discard them first")
+        }
+        for letter in try deadLetters() { try discard(letter) }
         for run in try state.runs(RunRecord.identified, of: row.key) {
             try forgetRemote(run)
             try transaction.emit(RunRemoved(run.key))

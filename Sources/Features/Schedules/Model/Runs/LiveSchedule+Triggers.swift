@@ -141,7 +141,11 @@ extension LiveSchedule {
         // As for the engine, an id names a message together with its correlation key.
         let id = message.id.map { "\(message.correlationKey.utf8.count):\(message.correlationKey):\($0)" }
         let run = run(for: id ?? "message-\(message.key)", cause: .message, details: details.bytes, by: message.sentBy)
-        let memory = id == nil ? nil : (try? definition)?.memory ?? Zone.day
-        try admit(run, remembering: memory, orderKey: message.correlationKey)
+        if id == nil {
+            try admit(run, orderKey: message.correlationKey)
+        } else {
+            let memory = (try? definition)?.memory ?? Zone.day
+            _ = try admitOnce(run, content: details.bytes, remembering: memory, orderKey: message.correlationKey)
+        }
     }
 }

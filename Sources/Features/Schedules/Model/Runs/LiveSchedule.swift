@@ -153,7 +153,7 @@ final class LiveSchedule {
             // The alarm about skipped runs looks for these reasons.
             let reason = row.limits.queued > 0 ? "the queue is full" : "an earlier run has not ended"
             guard keepsSurplus else {
-                try leaveOut(run, as: row.limits.queued > 0 && row.source != nil ? .missed : .skipped, reason: reason)
+                try leaveOut(run, as: .skipped, reason: reason)
                 return nil
             }
             return try setAside(run, because: reason, orderKey: orderKey)
@@ -230,7 +230,8 @@ final class LiveSchedule {
         }
         // The engine may have changed the queue.
         guard try canGoOn, let next = try nextRun else { return }
-        let order = try order(for: next)
+        guard let read = try readAgain(next) else { return try end(next, as: .skipped, reason: "it is filtered out") }
+        let order = try order(for: read)
         if let publication = try definition.publication {
             try publish(message(of: publication, for: order, of: next), for: next)
         } else if try transaction.runtime(Scheduler.self).engine.send(order, for: next.key, in: transaction) {

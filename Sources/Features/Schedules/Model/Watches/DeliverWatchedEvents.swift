@@ -15,6 +15,10 @@ package struct WatchedItem: Hashable, Sendable, FieldCoded {
     package var position: [UInt8] = []
     /// Why it becomes a dead letter.
     package var failure: String?
+    /// These are not sent: `WatchIntake.screened` finds them in `details`.
+    var content: String?
+    var isRedelivered = false
+    var orderKey: String?
 
     package init(id: String, details: [UInt8]) {
         self.id = id
@@ -73,21 +77,27 @@ package struct DeliverWatchedEvents: HolderCommand {
         var movedAt: Int64?
         var taken: Int64 = 0
         var created: Int64 = 0
-        for event in events {
-            var outcome = ScheduleAnswer.Outcome.duplicate
-            if event.position.isEmpty {
-                outcome = try intake.takeOnce(event)
-            } else if intake.isNew(sequence + taken) {
-                outcome = try intake.take(event)
+        var filtered: Int64 = 0
+        for given in events {
+            let event = intake.screened(given)
+            // By their ids, events that undo each other would be new again when the batch is repeated.
+            let isNumbered = !given.position.isEmpty || event?.content != nil
+            var outcome = ScheduleAnswer.Outcome.created
+            if isNumbered, !intake.isNew(sequence + taken) {
+                outcome = .duplicate
+            } else if let event {
+                outcome = try event.position.isEmpty ? intake.takeOnce(event) : intake.take(event)
+            } else {
+                filtered += 1
             }
             if outcome == .queueFull { break }
-            if outcome == .created, !event.position.isEmpty {
-                guard let position = (try? JSONParser.parse(event.position))?.objectValue else {
+            if outcome == .created, !given.position.isEmpty {
+                guard let position = (try? JSONParser.parse(given.position))?.objectValue else {
                     throw Rejection.invalid("'position' must be an object")
                 }
                 for member in position.members { cursor.set(member.key, member.value) }
-                movedAt = sequence + taken
             }
+            if outcome == .created, isNumbered { movedAt = sequence + taken }
             if outcome == .created { created += 1 }
             taken += 1
         }
@@ -99,9 +109,12 @@ package struct DeliverWatchedEvents: HolderCommand {
         if taken > 0 { try intake.schedule.save() }
         transaction.work += events.count / 4 + byteCount / 4_096
         let result = taken < Int64(events.count) ? "QUEUE_FULL" : created > 0 ? "CREATED" : "DUPLICATE"
-        let answer = JSONValue(members: [
-            "result": .string(result), "taken": .int(taken), "created": .int(created), "room": .int(try intake.room),
-        ])
-        return .content(WatchAnswer(answer))
+        var answer = JSONObject()
+        answer.set("result", .string(result))
+        for (name, count) in [("taken", taken), ("created", created), ("room", try intake.room)] {
+            answer.set(name, .int(count))
+        }
+        if filtered > 0 { answer.set("filtered", .int(filtered)) }
+        return .content(WatchAnswer(.object(answer)))
     }
 }

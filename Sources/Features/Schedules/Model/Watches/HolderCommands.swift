@@ -63,6 +63,7 @@ package struct OpenWatch: HolderCommand {
             "processDefinitionId": .string(row.processID), "connection": .string(watch.connection),
             "settings": try JSONParser.parse(row.definition).objectValue?[kind] ?? .null,
             "cursor": try cursor.map { try JSONParser.parse($0.value) } ?? .null,
+            "savedAt": .int((watch.unheardSince ?? watch.definedAt).rawValue),
         ])
         return .content(WatchAnswer(grant))
     }
@@ -108,7 +109,8 @@ package struct DeliverWatchedEvent: HolderCommand {
     package func execute(in transaction: Transaction, as request: RequestID) throws -> Answer? {
         let intake = try WatchIntake(held(in: transaction))
         transaction.work += byteCount / 4_096
-        let outcome: ScheduleAnswer.Outcome = try eventID == nil ? .unchanged : intake.takeOnce(event)
+        var outcome = ScheduleAnswer.Outcome.unchanged
+        if eventID != nil { outcome = try intake.screened(event).map(intake.takeOnce) ?? .created }
         if outcome != .queueFull, !cursor.isEmpty, intake.isNew(sequence), intake.cursor.value != cursor {
             try intake.save(cursor: cursor, at: sequence)
         }

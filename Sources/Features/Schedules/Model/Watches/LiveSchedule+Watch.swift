@@ -32,8 +32,10 @@ extension LiveSchedule {
         if try watch != self.watch { try transaction.emit(WatchSaved(watch)) }
         guard !isPaused else { return }
         let brokenAt = watch.downSince.map { $0 + Self.watchPatience }
-        progress.state = brokenAt.map { $0 <= now } == true ? .broken : .active
-        progress.reason = isUp ? watch.note : watch.problem ?? Self.waiting(for: watch)
+        let working: ScheduleState = watch.unheardSince == nil ? .active : .starting
+        progress.state = brokenAt.map { $0 <= now } == true ? .broken : working
+        let note = watch.note ?? (working == .starting ? "its runner has not yet reported that it listens" : nil)
+        progress.reason = isUp ? note : watch.problem ?? Self.waiting(for: watch)
         let times: [GroupTime?] = [brokenAt, watch.holder == nil ? nil : watch.leaseEnd]
         progress.wakesAt = times.compactMap { $0 }.filter { $0 > now }.min()
     }
@@ -50,7 +52,7 @@ extension LiveSchedule {
     func redefineWatch(as trigger: (any WatchedTrigger)?, earlierSource: String?) throws {
         let earlier = try watch
         // What was broken about the old trigger says nothing about the new definition.
-        if earlier != nil, progress.state == .broken { progress.state = .active }
+        if earlier != nil, [.broken, .starting].contains(progress.state) { progress.state = .active }
         guard let trigger else { return try removeWatch() }
         let connection = try state.connection(trigger.access.connection, tenantID: row.tenantID)
         if let objection = trigger.objection(to: connection, processID: row.processID) { throw objection }
@@ -59,7 +61,9 @@ extension LiveSchedule {
             try removeCursor()
             watch.origin = nil
             watch.firstOrigin = nil
+            watch.unheardSince = nil
         }
+        if transaction.featureLevel >= 6 { watch.unheardSince = watch.unheardSince ?? now }
         (watch.type, watch.connection, watch.definedAt) = (trigger.workType, trigger.access.connection, now)
         (watch.problem, watch.downSince) = (nil, nil)
         watch.note = nil

@@ -107,6 +107,7 @@ package struct PollWatches: CommandKind, FieldCoded {
                 if watch.leaseEnd > now { watch.state = .revoked }
             } else if healthy.contains(watch.token) {
                 watch.problem = nil
+                watch.unheardSince = nil
                 watch.note = failures[watch.token].map { String($0.unicodeScalars.prefix(Self.problemLength)) }
             }
             let isRenewed = renews && isCurrent && watch.holder != nil

@@ -34,6 +34,28 @@ struct WatchIntake {
         try schedule.transaction.emit(WatchCursorSaved(row))
     }
 
+    /// Applies the trigger's filter, and finds out what tells a copy of the event, and what it must follow.
+    ///
+    /// - Returns: nil if the event is not meant for the trigger.
+    func screened(_ event: WatchedItem) -> WatchedItem? {
+        var item = event
+        // A run has the changes of many rows, so all runs of a table keep their order.
+        if trigger is DatabaseTrigger { item.orderKey = trigger.subject }
+        guard let plugin = trigger as? PluginTrigger, plugin.filter != nil || plugin.messages != nil,
+            let fields = (try? JSONParser.parse(event.details))?.objectValue
+        else { return item }
+        do {
+            let seen = plugin.messages?.markingAbsentBody(of: fields) ?? fields
+            if try plugin.filter?.holds(for: seen, at: schedule.now, in: schedule.transaction) == false { return nil }
+        } catch {
+            item.failure = event.failure ?? error.reason
+        }
+        if event.position.isEmpty, schedule.comparesContent { item.content = plugin.messages?.content(of: fields) }
+        item.isRedelivered = fields["redelivered"] == .bool(true)
+        item.orderKey = plugin.messages?.orderKey(of: fields).map { String(decoding: $0.serialized(), as: UTF8.self) }
+        return item
+    }
+
     /// Takes an event that is known to be new, and does not remember its id.
     func take(_ event: WatchedItem) throws -> ScheduleAnswer.Outcome {
         guard try hasRoom(for: event) else { return .queueFull }
@@ -46,6 +68,7 @@ struct WatchIntake {
         // The same id on another server, or in another table or folder, is another event.
         let source = watch.idPrefix + trigger.source
         func stored(_ id: String) -> String { Digest.hexadecimal(Digest.of(Array("\(source)\n\(id)".utf8))) }
+        if let content = event.content { return try takeUnlessCopy(event, id: stored(event.id), content: content) }
         func last(_ identity: String) throws -> DeliveryRecord? {
             let values: [IndexValue] = [.key(schedule.row.key), .text(identity)]
             return try schedule.state.rows(DeliveryRecord.self)
@@ -70,6 +93,23 @@ struct WatchIntake {
         return isKnown ? .duplicate : .created
     }
 
+    private func takeUnlessCopy(_ event: WatchedItem, id: String, content: String) throws -> ScheduleAnswer.Outcome {
+        let known = try schedule.deliveries(of: id, mayBeLate: event.isRedelivered)
+        if known.contains(where: { $0.content == content || $0.content == nil && event.isRedelivered }) {
+            return .duplicate
+        }
+        guard try hasRoom(for: event) else { return .queueFull }
+        var own = event
+        if !known.isEmpty { own.id += "#" + content.prefix(12) }
+        guard let key = try admit(own) else { return .created }
+        var delivery = DeliveryRecord(key: key, scheduleKey: schedule.row.key, runID: id)
+        delivery.content = content
+        delivery.repeatsUntil = schedule.now + memory * 1_000
+        delivery.expiresAt = delivery.repeatsUntil
+        try schedule.transaction.emit(DeliverySaved(delivery))
+        return .created
+    }
+
     /// How many events the schedule takes at least.
     var room: Int64 {
         get throws { try schedule.takesEvent ? max(1, schedule.row.limits.queued - schedule.progress.queued) : 0 }
@@ -81,8 +121,8 @@ struct WatchIntake {
 
     private func admit(_ event: WatchedItem) throws -> Key? {
         let run = schedule.run(for: event.id, cause: type(of: trigger).cause, details: try checked(event.details))
-        guard let failure = event.failure else { return try schedule.admit(run) }
-        return try schedule.setAside(run, because: failure)
+        guard let failure = event.failure else { return try schedule.admit(run, orderKey: event.orderKey) }
+        return try schedule.setAside(run, because: failure, orderKey: event.orderKey)
     }
 
     private func checked(_ json: [UInt8]) throws(Rejection) -> [UInt8] {

@@ -39,6 +39,8 @@ package struct WatchRecord: Hashable, Sendable {
     var origin: String?
     /// The first of them. The ids of its events are stored without it, as they were before level 5.
     var firstOrigin: String?
+    /// When the first definition was saved that no watcher has listened for yet.
+    var unheardSince: GroupTime?
 
     /// The token by which its holder refers to it.
     var token: String { "\(key)-\(epoch)" }
@@ -74,6 +76,7 @@ extension WatchRecord: Record {
         try visitor.field("note", &note, since: 4)
         try visitor.field("origin", &origin, since: 5)
         try visitor.field("firstOrigin", &firstOrigin, since: 5)
+        try visitor.field("unheardSince", &unheardSince, since: 6)
     }
 }
 

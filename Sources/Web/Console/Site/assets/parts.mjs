@@ -66,6 +66,7 @@ const kinds = {
     FAIL: 'bad',
     RUNNING: 'active',
     WAITING: 'held',
+    STARTING: 'held',
     PAUSED: 'held',
     MISSED: 'bad',
     BROKEN: 'bad',

@@ -5,6 +5,7 @@ export const scheduleTexts = {
     'schedulestate.ACTIVE': ['Active', 'Aktiv'],
     'schedulestate.PAUSED': ['Paused', 'Pausiert'],
     'schedulestate.FINISHED': ['Finished', 'Beendet'],
+    'schedulestate.STARTING': ['Starting', 'Startet'],
     'schedulestate.BROKEN': ['Broken', 'Gestört'],
     'schedulestate.OVERDUE': ['Overdue', 'Überfällig'],
     'runcause.TIME': ['Time', 'Zeit'],
