@@ -158,7 +158,12 @@ class Thalweg(Installation):
         return result
 
     def set_connection(self, name, kind, settings, secrets=None):
+        """Replaces all settings and secrets."""
         arguments = [word for key, value in settings.items() for word in ("--setting", f"{key}={value}")]
+        shown = self.cli("connections", "show", name, "--json", check=False)
+        if shown.returncode == 0 and (old := json.loads(shown.stdout))["type"] == kind:
+            dropped = {*old["settings"], *old["secretNames"], "process"} - {*settings, *(secrets or {})}
+            arguments += [word for key in sorted(dropped) for word in ("--unset", key)]
         for key, value in (secrets or {}).items():
             (self.root / f"secret-{key}").write_text(value)
             arguments += ["--secret-file", f"{key}=secret-{key}"]

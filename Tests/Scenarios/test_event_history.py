@@ -108,13 +108,20 @@ class Site(unittest.TestCase):
     def outlast_the_retention(self):
         cursor = latest(self.api)
         self.load(1)
+        # Unread events would stay.
+        self.pull()
+        self.pass_three_hours()
+        self.await_expiry(cursor)
 
+    def pass_three_hours(self):
         # What is only in the log would get into a partition of the later time.
         for name in self.newest.values():
             wait_until_archived(self.thalweg.root / "node1", name)
         self.thalweg.kill_node(1)
         self.hours += 3
         self.serve()
+
+    def await_expiry(self, cursor):
         wait_for("the expiry", lambda: self.api.send("POST", READ, {"after": cursor, "limit": 1})[0] == 410)
         wait_for("all groups", lambda: not read(self.api, "earliest", types=[COMPLETED])[0])
 
@@ -280,15 +287,25 @@ class History(Site):
         self.assertEqual(self.in_lake(), set(self.instances))
         self.assertTrue(verify(self.api)["isSound"])
 
-    def test_only_who_has_missed_an_event_expires(self):
+    def test_unread_events_outlast_the_retention(self):
         self.boot("--backup-log-every", "never")
         subscribe(self.api, "paused", types=["recall.issued"], webhook={"url": self.receiver.url})
         self.thalweg.cli("subscriptions", "pause", "paused")
         subscribe(self.api, "other", types=["recall.issued"])
-        self.outlast_the_retention()
+        # Of two expired periods, the one that has been read goes.
+        cursor = latest(self.api)
+        self.load(1)
+        self.pull()
+        self.thalweg.history_retention = "30d"
+        self.pass_three_hours()
+        self.load(1)
+        self.thalweg.history_retention = "2h"
+        self.pass_three_hours()
+        wait_for("the expiry", lambda: self.api.send("POST", READ, {"after": cursor, "limit": 1})[0] == 410)
         states = {item["name"]: item["state"] for item in self.api.call("GET", f"{OWN}/subscriptions")["items"]}
-        del states["pushed"]
-        self.assertEqual(states, {"paused": "PAUSED", "other": "ACTIVE", "pulled": "EXPIRED"})
+        self.assertEqual(states, {"paused": "PAUSED", "other": "ACTIVE", "pulled": "ACTIVE", "pushed": "ACTIVE"})
+        self.pull()
+        self.assertEqual((still_counting(self.pulled), self.gaps["pulled"]), (set(self.instances), []))
         self.check()
         self.assertEqual((self.in_lake(), self.api.call("GET", LAKE)["gaps"]), (set(self.instances), []))
 

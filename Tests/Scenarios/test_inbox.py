@@ -180,6 +180,14 @@ class Inbox(unittest.TestCase):
         mails = self.api.search("/v2/variables", name="to")
         self.assertEqual({one["value"] for one in mails}, {'"mona@example.com"'})
 
+        # A bundle that refuses its start loses no mail.
+        self.api.deploy({name: "name: thalweg-task-mail\ninputs: {to: string}\nsteps: [{id: a, set: 1}]"})
+        late = self.task("plain")
+        self.mona.call("PUT", path, wish)
+        wait_for("the alarm", lambda: "task-mail:task-mail" in json.dumps(self.api.call("GET", "/thalweg/v1/alarms")))
+        self.api.deploy({name: (PROJECT / "docs/examples/mail" / name).read_text()})
+        told(("newTasks", key), ("newTasks", handed), ("overdueTasks", key), ("newTasks", late))
+
     def test_the_mail_of_a_namesake_leaves_out_earlier_tasks(self):
         def assigned():
             key = self.task("secret")

@@ -94,7 +94,41 @@ class KeptEvents(unittest.TestCase):
 
         wait_for("the expiry", expired)
         self.assertEqual(len(self.api.search("/v2/process-instances", processDefinitionId="waiting", state="COMPLETED")), 5)
-        self.assertEqual(expired(), 1)
+        self.assertEqual((expired(), self.letters("waiting")), (1, []))
+
+
+class UntakenMessages(unittest.TestCase):
+    def test_they_become_dead_letters_and_can_be_replayed(self):
+        thalweg = start_thalweg(self.addCleanup, options=["--groups", "3"])
+        path = f"{OWN}/schedules/early"
+
+        def start(order):
+            thalweg.api.call("POST", "/v2/process-instances", {"processDefinitionId": "waiting", "variables": {"order": order}})
+
+        def await_completed(count):
+            wait_for("the payments", lambda: len(thalweg.api.search("/v2/process-instances", processDefinitionId="waiting", state="COMPLETED")) == count)
+
+        thalweg.api.deploy({"waiting.bpmn": WAITING})
+        publish = {"name": "paid", "correlationKey": "=trigger.data.order"}
+        thalweg.api.call("PUT", path, {"processDefinitionId": "waiting", "event": {"type": "paid"}, "publish": publish, "keepRuns": 3})
+        for number in range(6):
+            thalweg.api.call("POST", f"{OWN}/events", {"type": "paid", "data": {"order": f"order-{number}"}})
+        wait_for("the messages", lambda: len(thalweg.api.search(f"{OWN}/buffered-messages", name="paid")) == 6)
+        start("order-0")
+        # The message of a step waits too.
+        thalweg.run_bundle("name: pay\nsteps: [{id: a, message: {name: paid, correlationKey: by-step}}]")
+        start("by-step")
+        await_completed(2)
+
+        thalweg.kill_node(1)
+        thalweg.options += ["--clock-ahead", "2h"]
+        thalweg.restart_node(1)
+        wait_for("the dead letters", lambda: thalweg.api.call("GET", path)["deadLetters"] == 5)
+        self.assertIn("no instance has taken", thalweg.cli("schedules", "dead-letters", "early", "--json").stdout)
+        for number in range(1, 6):
+            start(f"order-{number}")
+        self.assertEqual(thalweg.api.call("POST", f"{path}/dead-letters/replay", {}), {"count": 5})
+        await_completed(7)
 
 
 class Tenants(unittest.TestCase):

@@ -97,7 +97,7 @@ class Applying(Case):
         self.assertEqual(json.loads(variable["value"]), {"host": "test.example", "text": "${host}"})
 
         self.api.call("PUT", f"{OWN}/calendars/one-c", {"workdays": ["TUE"]})
-        self.api.call("DELETE", f"{OWN}/subscriptions/one-s")
+        self.api.call("DELETE", f"{OWN}/subscriptions/one-s?discardUnread=true")
         self.api.deploy({"one.bpmn": model("one", "start end")})
         self.assertEqual(self.differs(folder), 1)
         repaired = ["create subscription one-s", "update calendar one-c", "update resource models/one.bpmn"]

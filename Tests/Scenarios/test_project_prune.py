@@ -113,6 +113,27 @@ class Pruning(PruningCase):
         wait_for("the start", lambda: self.api.search("/v2/process-instances", processDefinitionId="invoicing", state="COMPLETED"))
         self.assertEqual(project.commit({}), ["delete process invoicing", "delete process seller"])
 
+    def test_a_prune_is_refused_while_messages_wait(self):
+        def journal(name):
+            by_message = start("noted", '<messageEventDefinition messageRef="m_noted"/>')
+            return {f"{name}.bpmn": model(name, "noted book end", by_message, user_task("book"), roots=message("noted", ""))}
+
+        def book():
+            (task,) = self.api.search("/v2/user-tasks", processDefinitionId="journal1", state="CREATED")
+            self.api.call("POST", f"/v2/user-tasks/{task['userTaskKey']}/completion", {})
+
+        project = Project(self, "journals")
+        project.commit(journal("journal1"))
+        for _ in range(2):
+            self.api.call("POST", "/v2/messages/publication", {"name": "noted", "correlationKey": "a", "timeToLive": 600_000})
+        project.commit(journal("journal1") | journal("journal2"))
+        with self.assertRaisesRegex(AssertionError, "wait for their turn: 1, and journal2.bpmn is not its successor"):
+            project.commit(journal("journal2"))
+        book()
+        self.assertEqual(project.commit(journal("journal2")), ["keep process journal1"])
+        book()
+        project.commit({})
+
     def test_a_rename_that_can_lose_events_is_warned_of(self):
         by_message = start("posted", '<messageEventDefinition messageRef="m_posted"/>')
         signal, roots = '<signalEventDefinition signalRef="s"/>', message("posted", "") + '<signal id="s" name="again"/>'
@@ -128,7 +149,7 @@ class Pruning(PruningCase):
         first_run(late, books("ledger1"))
         late.commit(books("ledger1") | books("ledger2"))
         late.commit(books("ledger2"))
-        self.assertIn("ledger2.bpmn is not its successor for the message posted", str(self.result["warnings"]))
+        self.assertNotIn("successor", str(self.result.get("warnings")))
         late.commit({})
 
         partial = Project(self, "partial")

@@ -24,7 +24,7 @@ class Case(unittest.TestCase):
     def setUp(self):
         self.name = self.id().rsplit(".test_", 1)[1][:60]
         self.path = f"{OWN}/subscriptions/{self.name}"
-        self.addCleanup(self.api.send, "DELETE", self.path)
+        self.addCleanup(self.api.send, "DELETE", f"{self.path}?discardUnread=true")
 
     def subscribe(self, **settings):
         return subscribe(self.api, self.name, **{"types": [self.name]} | settings)
@@ -69,7 +69,7 @@ class Subscriptions(Case):
     def test_the_list_has_pages(self):
         for name, start in [("paged-b", "earliest"), ("paged-a", "latest")]:
             subscribe(self.api, name, types=["*"], **{"from": start})
-            self.addCleanup(self.api.send, "DELETE", f"{OWN}/subscriptions/{name}")
+            self.addCleanup(self.api.send, "DELETE", f"{OWN}/subscriptions/{name}?discardUnread=true")
         path = f"{OWN}/subscriptions?prefix=paged-&limit=1"
         for query, name, behind in [("", "a", "paged-a"), ("&after=paged-a", "b", None), ("&sort=urgency", "b", None)]:
             page = self.api.call("GET", path + query)
@@ -109,6 +109,10 @@ class Subscriptions(Case):
         follower = self.enterContext(subprocess.Popen([*command, "--url", self.api.url], **options))
         self.addCleanup(follower.kill)
         self.assertEqual(follower.stdout.read(1), b"{")
+        # A dead letter has a copy of its event.
+        receiver.respond = lambda event: 200
+        self.thalweg.cli("subscriptions", "replay", "refusing")
+        self.assertEqual(receiver.wait_for(1), [receiver.requests[0].event])
         self.api.call("POST", f"{self.path}/seek", {"to": "latest"})
         self.publish(2)
         output, _ = follower.communicate(timeout=120)
@@ -149,10 +153,64 @@ class Subscriptions(Case):
         self.subscribe(types=["fil*.paid", "filters"], source="/shop/*", subject="a*z", filter="data.n > 1")
         wanted = {"type": "filter.paid", "source": "/shop/1", "subject": "abzz"}
         self.publish(1, 2, **wanted)
-        for other in [{"type": "filter.sent"}, {"source": "/shops"}, {"subject": "abzy"}, {"subject": None}, {"data": "x"}]:
+        for other in [{"type": "filter.sent"}, {"source": "/shops"}, {"subject": "abzy"}, {"subject": None}, {"data": {}}]:
             self.publish(3, **wanted | other)
         self.publish(4, **wanted | {"type": "filters"})
         self.assertEqual(numbers(self.pull()["events"]), [2, 4])
+
+    def letters(self):
+        return self.api.call("GET", f"{self.path}/dead-letters")["items"]
+
+    def test_an_event_on_which_the_filter_fails_is_a_dead_letter(self):
+        values = [1, "250.00", 250, None, list(range(500))]
+        costly = "count(for a in data.n, b in data.n return 1) > 0"
+        for condition, wanted, failed in [
+            ("data.n > 100", [250], 2),
+            ("if data.n > 100 then true else false", [250], 2),
+            ('data.other.member > 100 or data.other = "x"', [], 0),
+            ("data.n instance of number and data.n > 100", [250], 0),
+            (f"if data.n instance of list then {costly} else false", [], 1),
+        ]:
+            with self.subTest(condition):
+                self.api.send("DELETE", f"{self.path}?discardUnread=true")
+                self.subscribe(filter=condition)
+                self.publish(*values)
+                self.assertEqual((numbers(self.pull()["events"]), len(self.letters())), (wanted, failed))
+
+        self.assertIn("steps", self.letters()[0]["failure"])
+        self.assert_refused(409, "has dead letters: 1", "DELETE", self.path)
+        self.thalweg.cli("subscriptions", "replay", self.name)
+        self.assertEqual(numbers(self.pull()["events"]), values[-1:], "it comes again until it is acknowledged")
+        self.assertEqual(numbers(self.pull_lines()), values[-1:])
+        self.assertEqual(self.letters(), [])
+
+    def test_a_filter_that_reads_a_large_value_fails(self):
+        receiver, condition = Receiver(self.addCleanup), 'data.name = "order" and data.value.state = "paid"'
+        self.subscribe(types=["thalweg.variable.created"], filter=condition, webhook={"url": receiver.url})
+        large = {"state": "paid", "notes": "x" * 40_000}
+        for variables in [{"order": large, "other": large}, {"order": {"state": "paid"}}]:
+            self.api.call("POST", "/v2/process-instances", {"processDefinitionId": "quick", "variables": variables})
+        self.assertEqual(receiver.wait_for(1)[0]["data"]["value"], {"state": "paid"})
+        (letter,) = wait_for("the dead letter", self.letters)
+        self.assertIn("more than 32 KiB", letter["failure"])
+        self.thalweg.cli("subscriptions", "replay", self.name)
+        self.assertEqual([event["data"]["isTruncated"] for event in receiver.wait_for(2)], [False, True])
+
+    def test_a_trigger_keeps_an_event_on_which_its_filter_fails(self):
+        self.trigger({"type": self.name, "filter": "data.n > 100"})
+        self.publish(50, "250.00", None, 250)
+        self.assertEqual(numbers(self.triggering_events(1)), [250])
+        self.assertIn("the filter has failed", self.thalweg.cli("schedules", "dead-letters", self.name, "--json").stdout)
+        self.assertEqual(self.api.call("POST", f"{OWN}/schedules/{self.name}/dead-letters/replay", {}), {"count": 1})
+        self.assertCountEqual(numbers(self.triggering_events(2)), [250, "250.00"])
+
+    def test_unread_events_are_deleted_only_on_request(self):
+        self.subscribe()
+        self.publish(1)
+        self.assertIn("has unread events", self.thalweg.cli("subscriptions", "delete", self.name, check=False).stderr)
+        self.assertEqual(numbers(self.pull()["events"]), [1])
+        self.thalweg.cli("subscriptions", "delete", self.name, "--discard-unread", "--tenant", "<default>")
+        self.assert_refused(404, "no subscription", "GET", self.path)
 
     def test_server_sent_events(self):
         def connect(**headers):
@@ -237,7 +295,7 @@ class Subscriptions(Case):
         receiver = Receiver(self.addCleanup, lambda event: 200 if event["data"]["n"] == 3 else (307, {"Location": "/moved"}))
         self.subscribe(webhook={"url": receiver.url, "retryDelay": "50ms", "maxAttempts": 3}, lagAlarm="2s")
         subscribe(self.api, "absent", types=[self.name], lagAlarm="1s")
-        self.addCleanup(self.api.call, "DELETE", f"{OWN}/subscriptions/absent")
+        self.addCleanup(self.api.call, "DELETE", f"{OWN}/subscriptions/absent?discardUnread=true")
         self.publish(1, 2, 3)
         receiver.wait_for(1)
         self.assertEqual(numbers(request.event for request in receiver.requests), [1, 1, 1, 2, 2, 2, 3])
@@ -424,6 +482,36 @@ class Permissions(Case):
         self.subscribe(owner="ada", webhook={"url": receiver.url})
         wait_for("the event that was held", lambda: 3 in numbers(receiver.accepted))
 
+    def test_events_wait_for_a_lost_permission(self):
+        self.api.call("POST", "/v2/roles", {"roleId": "shipping", "name": "Shipping"})
+        grant = {"ownerType": "ROLE", "ownerId": "shipping", "resourceType": "PROCESS_DEFINITION", "resourceId": "*"}
+        rights = [f"{verb}_PROCESS_INSTANCE" for verb in ("READ", "CREATE", "UPDATE")]
+        self.api.call("POST", "/v2/authorizations", grant | {"permissionTypes": rights})
+        dana, role = self.account("dana", "closed"), "/v2/roles/shipping/users/dana"
+        self.api.call("PUT", role)
+        receiver, trigger, pushed = Receiver(self.addCleanup), f"{OWN}/schedules/{self.name}", f"{OWN}/subscriptions/pushed"
+        subscribe(dana, self.name, types=[self.name])
+        subscribe(self.api, "pushed", types=[self.name], owner="dana", webhook={"url": receiver.url})
+        dana.call("PUT", trigger, {"processDefinitionId": "open", "event": {"type": self.name}})
+        self.publish(1)
+        receiver.wait_for(1)
+        wait_for("the first run", lambda: self.thalweg.runs(self.name))
+        cursor = dana.call("POST", f"{self.path}/pull")["cursor"]
+
+        self.api.call("DELETE", role)
+        self.publish(2, 3)
+        self.assert_refused(403, "lost the permission", "POST", f"{self.path}/pull", {"acknowledge": cursor}, api=dana)
+        subscribe(dana, self.name, types=[self.name], lagAlarm="1h")
+        wait_for("the webhook's failure", lambda: "lost the permission" in (self.api.call("GET", pushed)["failure"] or ""))
+        wait_for("the trigger's state", lambda: self.api.call("GET", trigger)["state"] == "BROKEN")
+        self.assertEqual((len(receiver.accepted), len(self.thalweg.runs(self.name))), (1, 1))
+
+        self.api.call("PUT", role)
+        self.assertEqual(numbers(dana.call("POST", f"{self.path}/pull")["events"]), [2, 3])
+        self.assertEqual(numbers(receiver.wait_for(3)), [1, 2, 3])
+        wait_for("the runs", lambda: len(self.thalweg.runs(self.name)) == 3)
+        self.assertEqual(self.api.call("GET", trigger)["state"], "ACTIVE")
+
     def test_triggers(self):
         author = self.account("author", "event:triggers")
         grant = {"ownerType": "USER", "ownerId": "author", "resourceType": "PROCESS_DEFINITION", "resourceId": "open"}
@@ -452,7 +540,9 @@ class ServerOptions(Case):
     def test_falling_behind_the_retention_is_an_error(self):
         self.subscribe()
         self.api.deploy({"heavy.bpmn": model("heavy")})
-        self.publish(1)
+        receiver = Receiver(self.addCleanup, lambda event: 400)
+        subscribe(self.api, "refusing", types=[self.name], webhook={"url": receiver.url, "maxAttempts": 1})
+        self.publish(1, shop="north")
         dice = random.Random(SEED)
 
         def has_expired():

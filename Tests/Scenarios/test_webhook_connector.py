@@ -140,6 +140,13 @@ class WebhookTests(ConnectorCase):
         self.await_subscriptions("failed", 1)
         self.assertEqual(self.call("failed", b'{"id": "a"}'), 200, self.text)
         self.assertEqual(failures(), [("wait", "gross in resultExpression")])
+        for mode in ("asynchronous", "synchronous"):
+            more = {"correlationKeyExpression": "=request.body.id", "synchronousResponse": str(mode == "synchronous").lower()}
+            body = f'<startEvent id="start">{webhook(mode, settings | more)}<messageEventDefinition messageRef="a"/></startEvent>'
+            self.thalweg.api.deploy({f"{mode}.bpmn": model(mode, body, f'<message id="a" name="{mode}"/>')})
+            self.assertEqual(self.call(mode, b'{"id": "a"}'), 200, self.text)
+            self.instance = wait_for("the instance", lambda mode=mode: self.instances(mode))[0]["processInstanceKey"]
+            self.assertEqual(failures(), [("start", "gross in resultExpression")])
 
     def test_older_versions_get_their_callbacks(self):
         self.deploy_waiting("renamed", "first")

@@ -129,13 +129,13 @@ class Delivery(Case):
         receiver = Receiver(self.addCleanup, lambda event: 200)
         headers = {"Authorization": "Bearer {{secrets.TOKEN}}", "X-Shop": "north"}
         self.assert_refused(400, "no secret 'TOKEN'", "PUT", self.path, {"webhook": {"url": receiver.url, "headers": headers}})
-        for limit in [["--host", "erp.example.com"], ["--process", "order"]]:
+        for limit in [["--host", "erp.example.com"], ["--process", "order", "--unset", "host"]]:
             self.thalweg.cli("secrets", "set", "TOKEN", *limit, input="first-token\n")
             self.assert_refused(400, "limited", "PUT", self.path, {"webhook": {"url": receiver.url, "headers": headers}})
         for text, wrong in [("unencrypted", {"Authorization": "x"}), ("itself", {"Host": "x"}), ("ASCII", {"A": "a\nb"})]:
             self.assert_refused(400, text, "PUT", self.path, {"webhook": {"url": receiver.url, "headers": wrong}})
 
-        self.thalweg.cli("secrets", "set", "TOKEN", "--host", "127.0.0.1", input="first-token\n")
+        self.thalweg.cli("secrets", "set", "TOKEN", "--host", "127.0.0.1", "--unset", "process", input="first-token\n")
         options = [word for pair in headers.items() for word in ("--header", ": ".join(pair))]
         self.thalweg.cli("subscriptions", "create", self.name, "--type", self.name, "--webhook", receiver.url, *options)
         self.publish(1)

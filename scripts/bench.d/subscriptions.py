@@ -74,7 +74,7 @@ def measure_pulling(thalweg: Any, subscribers: Any, seconds: float) -> None:
         finally:
             puller.terminate()
             counter.join()
-    thalweg.cli("subscriptions", "delete", "pulled")
+    thalweg.cli("subscriptions", "delete", "pulled", "--discard-unread")
     print(f"Pulling: {written / seconds:,.0f} events/s written, {share:.1%} of them received when the load ends,")
     print(f"  and the rest {late:.2f} s later (aim: keeps up)")
 
@@ -84,7 +84,7 @@ def measure_webhook(thalweg: Any, subscribers: Any, seconds: float, cleanup: Exi
     subscribers.subscribe(thalweg.api, "posted", types=["thalweg.instance.completed"], webhook={"url": receiver.url})
     count = start_instances(thalweg.api.url, seconds, pause=0.01)
     receiver.wait_for(count)
-    thalweg.cli("subscriptions", "delete", "posted")
+    thalweg.cli("subscriptions", "delete", "posted", "--discard-unread")
     # An event's time is taken before its commit, so this includes the commit.
     delays = [request.time - datetime.fromisoformat(request.event["time"]).timestamp() for request in receiver.requests]
     cuts = statistics.quantiles(delays, n=100)
@@ -104,7 +104,7 @@ def measure_dead_subscribers(thalweg: Any, subscribers: Any, seconds: float, cle
             subscribers.subscribe(thalweg.api, name, **settings)
         counts[has_dead] += load(thalweg.api.url, seconds / 2)
         for name in dead if has_dead else []:
-            thalweg.cli("subscriptions", "delete", name)
+            thalweg.cli("subscriptions", "delete", name, "--discard-unread")
     print(f"Instances/s: {counts[False] / seconds:,.0f} without subscribers, {counts[True] / seconds:,.0f} with three dead ones,")
     print(f"  ratio {counts[True] / counts[False]:.2f} (aim: 1)")
 

@@ -24,6 +24,8 @@ extension CodingSamples {
         ("taskMailWished", TaskMailWished(TaskMailWish(person: text))),
         ("taskMailDeclined", TaskMailDeclined(key)),
         ("taskMailAdvanced", TaskMailAdvanced(TaskMailPosition(cursor: text, wishCount: 2))),
+        ("taskMailPostponed", TaskMailPostponed(WaitingTaskMail(tenantID: text, inputs: [0x7B, 0x7D]))),
+        ("taskMailSettled", TaskMailSettled(key)),
     ]
 
     static let personEvents: [(name: String, event: any EventKind)] = [
@@ -66,6 +68,8 @@ extension CodingSamples {
         ("eventSubscriptionRemoved", EventSubscriptionRemoved(key)),
         ("deadLetterSaved", DeadLetterSaved(DeadLetterRecord(key: key, subscriptionKey: other, failure: text))),
         ("deadLetterRemoved", DeadLetterRemoved(key)),
+        ("deadLetterCopied", DeadLetterCopied(DeadLetterCopy(id: key, content: [1], extensions: [0x7B, 0x7D]))),
+        ("deadLetterCopyRemoved", DeadLetterCopyRemoved(key)),
     ]
 
     static let pluginEvents: [(name: String, event: any EventKind)] = [

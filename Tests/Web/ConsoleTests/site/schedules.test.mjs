@@ -14,6 +14,7 @@ const properties = {
     ...texts('cron', 'timeZone', 'calendar'),
     expect: object('successEvery', 'finishWithin'),
     message: object('name'),
+    file: object('pattern', 'connection', 'path', 'collection'),
     publish: object('name', 'correlationKey', 'timeToLive'),
 };
 
@@ -43,4 +44,12 @@ test('a trigger’s calendar goes with the expectation that it serves', () => {
 test('a trigger keeps the message that it publishes', () => {
     const definition = { ...trigger, publish: { name: 'paid', correlationKey: '=trigger.correlationKey' } };
     assert.deepEqual(saved(definition), definition);
+});
+
+test('changing one setting keeps the others, also those without a field', () => {
+    const file = { pattern: '*.csv', collection: 'arrived', future: { a: [1] } };
+    const definition = { processDefinitionId: 'p', file, other: true, variables: { n: 1 } };
+    const changed = { ...definition, file: { ...file, pattern: '*.txt' } };
+    assert.deepEqual(saved(definition, { 'declared file.pattern': '*.txt' }), changed);
+    assert.equal(saved(definition, { 'declared file.collection': '' }).file.collection, undefined);
 });
