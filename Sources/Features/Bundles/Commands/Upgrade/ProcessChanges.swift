@@ -64,6 +64,11 @@ enum ProcessChanges {
             return handler.arrayValue?.last?.objectValue?["fail"] == nil
         },
         StepChange(
+            "interruption-cleans",
+            "'finally' and 'undo' also run after a timeout, a sibling's failure or a lost race, once jobs at work end.",
+            remedy: "Remove steps that made up for this. Give a 'finally' that may hang its own 'timeout'."
+        ) { [#""finally":"#, #""undo":"#].contains(where: $0.mentions) },
+        StepChange(
             "query-zone",
             "A query shows times with a zone in the bundle's zone, not in UTC.",
             remedy: "Deploy it again, for 'sql' and loops. Pass such a time to a database as '{timestamp: …}'."

@@ -5,7 +5,7 @@ struct Lifecycle: EnginePart, EmitsEvents, QueuesSteps, CallsBehaviors, UsesAdHo
     UsesConditions, UsesDataTypes, UsesExecutionListeners, UsesExpressions, UsesIncidents, UsesInstanceAuthorization,
     UsesJoins, UsesLoops, UsesMappings, UsesMessageWaits, UsesPlacements, UsesRegions, UsesRemoteStarts, UsesRewinds,
     UsesRuntimeInstructions, UsesServiceNodes, UsesSlots, UsesSuspensions, UsesTriggers, UsesUndo, UsesUndoLog,
-    UsesUserTasks, UsesVariables
+    UsesUserTasks, UsesVariables, UsesAwaitedWork, UsesCleanups
 {
     let core: Core<Self>
 
@@ -18,6 +18,7 @@ struct Lifecycle: EnginePart, EmitsEvents, QueuesSteps, CallsBehaviors, UsesAdHo
         if scopeRecord.state == .activating { return try hold(element: index, flow: flow, scope: scopeRecord) }
         // No element is entered in a scope that an event sub-process has interrupted.
         if !scopeRecord.letsInsideGoOn {
+            if try cleanups.passes(to: index, in: scope, of: instance) { return }
             try emit(FlowsDropped(scope: scope, count: 1))
             enqueue(.childEnded(scope: scope))
             return
@@ -34,6 +35,9 @@ struct Lifecycle: EnginePart, EmitsEvents, QueuesSteps, CallsBehaviors, UsesAdHo
             return try adHocSubProcesses.handOver(flow: flow, to: index, from: scopeRecord)
         }
         let element = instance.element(index)
+        if element.kind == .exclusiveGateway, let flow {
+            try cleanups.noteArrival(at: index, on: flow, in: scope, of: instance)
+        }
         if element.kind == .parallelGateway && element.incoming.count > 1, let flow {
             try joins.arrive(at: index, flow: flow, scope: scopeRecord, instance: instance)
             return
@@ -99,7 +103,10 @@ struct Lifecycle: EnginePart, EmitsEvents, QueuesSteps, CallsBehaviors, UsesAdHo
 
     /// Discards the pending tokens in a scope.
     func dropFlows(of scope: ElementInstanceRecord, instance: InstanceContext) throws {
-        let pending = dropPendingEntries(into: scope.key)
+        let pending = dropPendingEntries(
+            into: scope.key,
+            except: try cleanups.waysToFinally(in: scope.key, of: instance)
+        )
         if pending > 0 { try emit(FlowsDropped(scope: scope.key, count: pending)) }
         let scopeIndex = instance.process.model.index(of: scope.elementID) ?? 0
         if instance.process.synchronizingGateways[scopeIndex] != nil {

@@ -150,6 +150,7 @@ extension Lifecycle {
         if active.record.incidentKey != nil, let incident = try state.elementInstance(active.key)?.incidentKey {
             try emit(IncidentResolved(key: incident, elementInstance: active.key))
         }
+        let flows = try awaitedWork.endsLate(active) ? [] : flows
         let taken = flows.map { Int32($0) }
         if active.isNew {
             var record = active.record
@@ -178,6 +179,9 @@ extension Lifecycle {
     func childEnded(_ scope: Key) throws {
         guard let record = try state.elementInstance(scope) else { return }
         switch record.state {
+        case .activated where record.interruptedBy == scope:
+            // A run that has failed.
+            if record.activeChildren <= 0, try !cleanups.undoesNext(in: try located(record)) { try terminate(scope) }
         case .activated: try childEnded(inActivated: record)
         case .terminating where record.activeChildren <= 0: try finishTermination(try located(record))
         case .completing where record.activeChildren <= 0:
@@ -185,6 +189,7 @@ extension Lifecycle {
             guard record.incidentKey == nil else { return }
             let active = try located(record)
             guard !active.instance.isSuspended else { return hold(.childEnded(scope: scope), of: active.instance) }
+            if try active.isWonRace && cleanups.undoesNext(in: active) { return }
             try complete(active)
         case .activating: try rewinds.continueRewind(at: record)
         case .completing, .terminating, .completed, .terminated: return

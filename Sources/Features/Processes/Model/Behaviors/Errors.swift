@@ -8,7 +8,7 @@ enum ThrownKind {
 }
 
 /// Finds the event that catches an error or an escalation, and throws to it.
-struct Errors: EnginePart, UsesServiceData, UsesTriggers, UsesUndo {
+struct Errors: EnginePart, UsesCleanups, UsesServiceData, UsesTriggers, UsesUndo {
     let core: Core<Self>
 
     /// Looks for the event that catches an error or an escalation, from an element instance outwards, across calls.
@@ -79,6 +79,7 @@ struct Errors: EnginePart, UsesServiceData, UsesTriggers, UsesUndo {
             variables = try serviceData.permitted(variables, from: origin, to: caught.host)
         }
         try triggers.trigger(caught.event, host: caught.host, variables: variables)
+        try cleanups.endCleanups(around: origin, inside: caught.host.key)
         return true
     }
 

@@ -4,7 +4,7 @@ import Records
 
 /// An error with `end: true`, from a bundle's `fail` step or a built-in job. If nothing catches it, the run is
 /// terminated instead of waiting at an incident that nobody could resolve.
-struct RunFailure: EnginePart, QueuesSteps, UsesVariables {
+struct RunFailure: EnginePart, QueuesSteps, UsesCleanups, UsesVariables {
     let core: Core<Self>
 
     /// In the root instance: the error that has ended it.
@@ -15,11 +15,15 @@ struct RunFailure: EnginePart, QueuesSteps, UsesVariables {
     func endRun(at active: ActiveElement, with error: JSONValue?) throws -> Bool {
         guard let error, error.objectValue?["end"] == .bool(true), active.model.isBundle else { return false }
         let root = try located(active.instance.record.rootInstanceKey)
-        guard root.model.isBundle else { return false }
+        guard root.model.isBundle, try cleanups.interruptedScope(around: active) == nil else { return false }
         let document = VariableDocument([.init(name: Self.variable, value: CanonicalJSON.text(error.serialized()[...]))]
         )
         try variables.setForClient(document, at: root.record, isLocal: true)
-        enqueueNext([.terminate(root.key)])
+        if cleanups.areEnabled, root.record.state == .activated {
+            try cleanups.interruptRun(root, after: active)
+        } else {
+            enqueueNext([.terminate(root.key)])
+        }
         return true
     }
 

@@ -22,8 +22,9 @@ extension Lifecycle {
             try regions.abandonRegions(underRoot: key)
         }
         if try undo.spares(active) { return }
+        try awaitedWork.giveUp(active)
         if active.instance.isSuspended, record.scopeKey == nil {
-            try suspensions.endSuspension(of: active.instance, beforeEnd: true)
+            try suspensions.endSuspension(of: active.instance, beforeEnd: try !cleanups.isInterrupted(active))
             active = try located(record)
         }
         try regions.keepFinishedWork(of: active)
@@ -93,6 +94,7 @@ extension Lifecycle {
     func finishTermination(_ active: ActiveElement) throws {
         guard let record = try state.elementInstance(active.key), !record.state.isFinal else { return }
         guard try loops.dropLoop(record), try regions.finishesAbort(of: active) else { return }
+        if active.element.kind.traits.hasChildren, try cleanups.undoesNext(in: try located(record)) { return }
         if record.scopeKey == nil {
             let process = try located(record)
             if try undo.continues(in: process) { return }

@@ -2,7 +2,7 @@ import BPMNModel
 
 /// Opens and closes the events that an element waits for, and continues when one occurs.
 struct Triggers: EnginePart, EmitsEvents, QueuesSteps, CallsBehaviors, UsesDataTypes, UsesJobs, UsesLifecycle,
-    UsesRuntimeInstructions, UsesServiceNodes, UsesVariables
+    UsesRuntimeInstructions, UsesServiceNodes, UsesVariables, UsesAwaitedWork
 {
     let core: Core<Self>
 
@@ -66,6 +66,7 @@ struct Triggers: EnginePart, EmitsEvents, QueuesSteps, CallsBehaviors, UsesDataT
         } else {
             try self.variables.setAllLocal(variables, of: event)
         }
+        if try host.hasUndo && awaitedWork.awaits(host, before: event.key) { return }
         try emit(ElementInterrupted(key: host.key, interruptor: event.key))
         try lifecycle.terminate(host.key)
     }

@@ -36,6 +36,7 @@ final class CompiledProcess {
     let eventSubProcessStarts: [Int: [Int]]
     let conditionReaders: [TextID: [ConditionReader]]
     let regions: RegionPlan?
+    let cleanupPlan: CleanupPlan?
     /// The names that have a type in some scope.
     let typedVariables: Set<TextID>
     /// By the id of the element.
@@ -67,6 +68,7 @@ final class CompiledProcess {
         self.eventSubProcessStarts = model.eventSubProcessStarts()
         self.conditionReaders = model.conditionReaders()
         self.regions = RegionPlan(model)
+        self.cleanupPlan = CleanupPlan(model)
         self.typedVariables = Set(model.typeUses.map { TextID($0.object.variable) })
         let policies = model.elements.compactMap { element in element.job?.policy.map { (TextID(element.id), $0) } }
         self.jobPolicies = Dictionary(policies) { first, _ in first }

@@ -92,12 +92,15 @@ extension QueuesSteps {
 
     func enqueue(_ step: Step) { core.execution.enqueue(step) }
     func enqueueNext(_ next: [Step]) { core.execution.enqueueNext(next) }
-    func dropPendingEntries(into scope: Key) -> Int32 { core.execution.dropPendingEntries(into: scope) }
     func hold(_ step: Step, of instance: InstanceContext) { core.execution.hold(step, of: instance) }
     func takeHeld(of instance: Key) -> [Step] { core.execution.takeHeld(of: instance) }
     func settle(within limit: Int) throws -> Bool { try core.execution.settle(within: limit) }
     func sendLast(_ target: GroupID, _ content: Transfer) { core.execution.sendLast(target, content) }
     func waiveCharge() { core.execution.waiveCharge() }
+
+    func dropPendingEntries(into scope: Key, except spared: Set<Int>) -> Int32 {
+        core.execution.dropPendingEntries(into: scope, except: spared)
+    }
 
     func allowWork(_ units: Int64, for instance: InstanceContext) throws {
         try core.execution.allowWork(units, for: instance)

@@ -122,8 +122,12 @@ package final class Execution {
     func enqueueNext(_ next: [Step]) { steps.insert(contentsOf: next, at: nextStep) }
 
     /// Removes a scope's pending tokens from the queue, and returns how many there were.
-    func dropPendingEntries(into scope: Key) -> Int32 {
-        let kept = steps[nextStep...].filter { if case .enter(_, _, scope) = $0 { false } else { true } }
+    ///
+    /// - Parameter spared: the elements whose tokens stay.
+    func dropPendingEntries(into scope: Key, except spared: Set<Int>) -> Int32 {
+        let kept = steps[nextStep...].filter {
+            if case .enter(let element, _, scope) = $0 { spared.contains(Int(element)) } else { true }
+        }
         let count = steps.count - nextStep - kept.count
         guard count > 0 else { return 0 }
         steps = kept
@@ -298,7 +302,7 @@ package final class Execution {
             try lifecycle.enter(element: Int(element), flow: flow, scope: scope)
         case .activate(let key): try lifecycle.resumeActivation(key)
         case .complete(let key): try lifecycle.complete(key)
-        case .terminate(let key): try lifecycle.terminate(key)
+        case .terminate(let key): try cleanups.interrupt(key)
         case .terminateChildren(let scope): try lifecycle.terminateChildren(of: scope)
         case .terminateFurther(let scope, let last): try lifecycle.terminateChildren(of: scope, after: last)
         case .childEnded(let scope): try lifecycle.childEnded(scope)

@@ -6,11 +6,17 @@ extension UsesAdHocSubProcesses { var adHocSubProcesses: AdHocSubProcesses { par
 protocol UsesAddedGroups: PartUser {}
 extension UsesAddedGroups { var addedGroups: AddedGroups { part() } }
 
+protocol UsesAwaitedWork: PartUser {}
+extension UsesAwaitedWork { var awaitedWork: AwaitedWork { part() } }
+
 protocol UsesBatchOperations: PartUser {}
 extension UsesBatchOperations { var batchOperations: BatchOperations { part() } }
 
 protocol UsesChangeChecks: PartUser {}
 extension UsesChangeChecks { var changeChecks: ChangeChecks { part() } }
+
+protocol UsesCleanups: PartUser {}
+extension UsesCleanups { var cleanups: Cleanups { part() } }
 
 protocol UsesCompensations: PartUser {}
 extension UsesCompensations { var compensations: Compensations { part() } }
@@ -208,7 +214,7 @@ extension UsesVariables { var variables: Variables { part() } }
 /// Commands and behaviours get the execution, and can call every part.
 extension Execution: UsesAdHocSubProcesses, UsesAddedGroups, UsesBatchOperations, UsesChangeChecks, UsesCompensations,
     UsesConditions, UsesDataFlowCheck, UsesDataTypes, UsesDecisions, UsesDeployments, UsesErrors,
-    UsesExecutionListeners, UsesExpressions,
+    UsesExecutionListeners, UsesExpressions, UsesCleanups,
     UsesIncidentResolution, UsesIncidents, UsesInstanceAuthorization, UsesInstances, UsesJobs, UsesJoins, UsesLifecycle,
     UsesLinkedResources, UsesLoops, UsesMappings, UsesMessageDeliveries, UsesMessages, UsesMigrations, UsesModelChanges,
     UsesModifications, UsesNodeOverrides, UsesOutputCollections, UsesPlacements, UsesQuarantines, UsesReceipts,

@@ -20,7 +20,10 @@ struct ErrorEvent: EventBehavior {
             let error = ErrorDescription.passedOn(in: payload, code: code)
             if try execution.runFailure.endRun(at: active, with: error) { return }
             let message = error?.objectValue?["message"]?.stringValue ?? ""
-            let text = message.isEmpty ? "" : " (\(message.prefix(1_000)))"
+            var text = message.isEmpty ? "" : " (\(message.prefix(1_000)))"
+            if try execution.cleanups.interruptedScope(around: active) != nil {
+                text += ". It has ended a 'finally' or 'undo'. Clean up by hand, then resolve the incident to go on"
+            }
             try execution.incidents.raise(
                 StepFailure(type: .unhandledError, message: "No event catches the error with code '\(code)'\(text)"),
                 at: active.record,

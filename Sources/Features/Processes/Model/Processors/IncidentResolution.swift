@@ -2,7 +2,7 @@ import BPMNModel
 
 /// Resolves an incident and repeats what failed.
 struct IncidentResolution: EnginePart, EmitsEvents, QueuesSteps, CallsBehaviors, UsesQuarantines, UsesServiceNodes,
-    UsesSuspensions, UsesUserTasks, UsesJobAttempts
+    UsesSuspensions, UsesUserTasks, UsesJobAttempts, UsesAwaitedWork, UsesCleanups
 {
     let core: Core<Self>
 
@@ -30,6 +30,7 @@ struct IncidentResolution: EnginePart, EmitsEvents, QueuesSteps, CallsBehaviors,
             job.updatedAt = now
             try emit(IncidentResolved(key: key, elementInstance: active.key))
             try emit(JobChanged(job))
+            try awaitedWork.waitAgain(for: active)
             release(.jobsAvailable(type: job.type, tenantID: job.tenantID))
             return .done
         }
@@ -56,6 +57,9 @@ struct IncidentResolution: EnginePart, EmitsEvents, QueuesSteps, CallsBehaviors,
             try ErrorEvent(definition: definition).isCaughtNow(active, in: execution)
         {
             return
+        }
+        if let scope = try cleanups.interruptedScope(around: active) {
+            return try cleanups.endCleanups(around: active, inside: scope)
         }
         throw Rejection(
             .invalidState,

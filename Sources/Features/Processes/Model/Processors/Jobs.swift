@@ -6,7 +6,7 @@ import Records
 struct Jobs: EnginePart, EmitsEvents, UsesTransaction, UsesAdHocSubProcesses, UsesDataTypes, UsesErrors,
     UsesExecutionListeners, UsesExpressions, UsesIncidents, UsesLifecycle, UsesLinkedResources, UsesServiceData,
     UsesServiceNodes, UsesSuspensions, UsesTriggers, UsesUserTasks, UsesVariables, UsesJobAdmission, UsesJobTickets,
-    UsesJobBranches, UsesJobForwarding, UsesRunFailure, UsesJobAttempts, UsesHeldReports
+    UsesJobBranches, UsesJobForwarding, UsesRunFailure, UsesJobAttempts, UsesHeldReports, UsesAwaitedWork
 {
     let core: Core<Self>
 
@@ -51,6 +51,7 @@ struct Jobs: EnginePart, EmitsEvents, UsesTransaction, UsesAdHocSubProcesses, Us
             return try heldReports.keep(failure, of: job)
         }
         try suspensions.checkIsRunning(active.instance)
+        if try awaitedWork.ends(job) { return .done }
         var failure = failure
         if let policy = try policy(of: job, in: active.instance.record) {
             failure = judged(failure, of: job, at: active, by: policy)
@@ -114,6 +115,7 @@ struct Jobs: EnginePart, EmitsEvents, UsesTransaction, UsesAdHocSubProcesses, Us
         try variables.checkNames(error.variables)
         let active = try located(job.elementInstanceKey)
         try suspensions.checkIsRunning(active.instance)
+        if try awaitedWork.ends(job) { return .done }
         job.mark = .errorThrown
         job.state = .canceled
         job.errorCode = error.errorCode
@@ -153,6 +155,7 @@ struct Jobs: EnginePart, EmitsEvents, UsesTransaction, UsesAdHocSubProcesses, Us
         guard var job = try state.job(key), job.state != .completed, job.state != .canceled else {
             throw Rejection(.notFound, "No job with key \(key) exists. Its instance may have ended")
         }
+        if try awaitedWork.ignores(change, of: job, lease: lease) { return .done }
         // A runner that gives its job back still does not know the outcome.
         if change.timeoutMilliseconds ?? 0 > 0 { job = try jobAttempts.recovered(job, by: lease) }
         if !job.isAtWork || lease == nil { try suspensions.checkIsRunning(job.processInstanceKey) }
@@ -186,6 +189,7 @@ struct Jobs: EnginePart, EmitsEvents, UsesTransaction, UsesAdHocSubProcesses, Us
             let deadline = job.deadline, deadline <= now
         else { return }
         if job.state == .activated, job.reservedFor == nil {
+            if try awaitedWork.ends(job, isLost: true) { return }
             if try jobAttempts.endsLostAttempt(of: job) || failsByTimeout(job) { return }
             job.mark = .timedOut
         }
@@ -203,6 +207,7 @@ struct Jobs: EnginePart, EmitsEvents, UsesTransaction, UsesAdHocSubProcesses, Us
 
     /// Offers a job to workers, or when its instance is resumed.
     func offerAgain(_ job: JobRecord) throws {
+        if try awaitedWork.ends(job) { return }
         let isHeld = try state.processInstance(job.processInstanceKey)?.suspendedAt != nil
         var job = job
         job.state = isHeld ? .held : .activatable

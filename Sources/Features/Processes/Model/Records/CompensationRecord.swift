@@ -67,4 +67,17 @@ extension RecordStore {
         try rows(CompensationRecord.self).scan(CompensationRecord.scope, [.key(scope)], isReversed: true, limit: 1)
             .first
     }
+
+    /// The last of them that meets a condition.
+    func lastCompensation(scope: Key, where isWanted: (CompensationRecord) throws -> Bool) throws -> CompensationRecord?
+    {
+        var limit = 1
+        while true {
+            let page = try rows(CompensationRecord.self)
+                .scan(CompensationRecord.scope, [.key(scope)], isReversed: true, limit: limit)
+            let found = try page.first(where: isWanted)
+            if found != nil || page.count < limit { return found }
+            limit *= 8
+        }
+    }
 }

@@ -1,7 +1,8 @@
+import Identifiers
 import Records
 
-/// An element instance in which work is being undone: the scope of one handler, or a process instance that runs its
-/// handlers before it ends. A termination waits for it, unless the compensation is abandoned.
+/// An element instance that a termination waits for, unless the compensation is abandoned: the scope of one handler, a
+/// process instance that runs its handlers before it ends, or a bundle's `finally` or job at work.
 struct UndoRecord: Hashable, Sendable {
     var key = Key(0)
     var rootInstanceKey = Key(0)
@@ -9,6 +10,10 @@ struct UndoRecord: Hashable, Sendable {
     var undoneInstanceKey: Key?
     /// Set once all else in that instance has ended. Later compensation records come from handlers, and are not undone.
     var undoesBefore: Key?
+    /// For a step that an interruption awaits: when it stops waiting.
+    var awaitedUntil: GroupTime?
+    /// The boundary event that continues after such a step.
+    var interruptorKey: Key?
 }
 
 extension UndoRecord: Record {
@@ -29,6 +34,8 @@ extension UndoRecord: Record {
         try visitor.field("rootInstanceKey", &rootInstanceKey)
         try visitor.field("undoneInstanceKey", &undoneInstanceKey)
         try visitor.field("undoesBefore", &undoesBefore)
+        try visitor.field("awaitedUntil", &awaitedUntil, since: 6)
+        try visitor.field("interruptorKey", &interruptorKey, since: 6)
     }
 }
 
