@@ -7,6 +7,8 @@ package import Synchronization
 package final class NodeVitals: Sendable {
     /// As last measured.
     package let figures = Mutex(NodeResources(startTime: NodeClock.wall.rawValue))
+    /// Where people reach this node; nil until its port is open.
+    package let clientURL = Mutex<String?>(nil)
     /// The certificate folder; nil for a single server.
     private let certificates: String?
     private let clock: NodeClock

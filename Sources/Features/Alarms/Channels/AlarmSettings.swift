@@ -38,6 +38,7 @@ package struct AlarmSettings: Sendable {
     package private(set) var policy = AlarmPolicy()
     package private(set) var runbook = "docs/runbook.md"
     private(set) var clusterName: String?
+    private(set) var consoleURL: String?
     /// Nil allows every address: the file is the operator's own.
     private(set) var allowedNetworks: [Network]?
     private(set) var channels: [String: (destination: Destination, timeoutSeconds: Int)] = [:]
@@ -49,6 +50,9 @@ package struct AlarmSettings: Sendable {
     package init(parsing bytes: [UInt8]) throws {
         var object = try SettingsObject(try JSONParser.parse(bytes), place: "the file")
         clusterName = try object.take("clusterName", Self.name) { $0.line(where: Finding.isName) }
+        consoleURL = try object.take("consoleUrl", "an address like https://thalweg.example.com") { value in
+            value.line { $0.wholeMatch(of: #/https?://[!"$-~]{1,200}/#) != nil }
+        }
         runbook = try object.text("runbook") ?? runbook
         let networks = try object.take("allowedNetworks", "a list of networks like 10.0.0.0/8") { value in
             value.lines { Network($0) != nil }

@@ -7,14 +7,15 @@ import MailTransport
 
 /// A notice in the forms that channels send.
 struct NoticeText {
-    /// The number of alarms that a summary names. It counts the rest.
-    private static let listLimit = 20
-
     let notice: AlarmNotice
     let cluster: String
     let node: NodeID
     let runbook: String
     let now: Date
+    /// The address of the console.
+    var console: String?
+    /// By the names of the alarms.
+    var troubles: [String: [RunTrouble]] = [:]
 
     private var single: AlarmView? { notice.alarms.count == 1 ? notice.alarms.first : nil }
     /// Of the worst open alarm.
@@ -31,10 +32,11 @@ struct NoticeText {
     /// For people.
     var lines: [String] {
         guard let alarm = single else {
-            let listed = notice.alarms.prefix(Self.listLimit).map { alarm in
-                "\(alarm.record.isOpen ? alarm.finding.severity.name : "cleared"): \(alarm.finding.summary)"
+            let listed = notice.listed.flatMap { alarm in
+                ["\(alarm.record.isOpen ? alarm.finding.severity.name : "cleared"): \(alarm.finding.summary)"]
+                    + details(of: alarm)
             }
-            let rest = notice.alarms.count - listed.count
+            let rest = notice.alarms.count - notice.listed.count
             return listed + [(rest > 0 ? "And \(rest) more. " : "") + "Run 'thalweg alarms' to see them all."]
         }
         let since = Self.text(alarm.record.firstSeenAt)
@@ -43,16 +45,27 @@ struct NoticeText {
             let span = "It lasted from \(since) to \(Self.text(alarm.record.lastSeenAt))\(count)."
             return ["Cleared: \(alarm.finding.summary)", span]
         }
-        return [
-            alarm.finding.summary, "Next step: \(alarm.nextStep)", "Since: \(since)\(count)",
+        return [alarm.finding.summary] + details(of: alarm) + [
+            "Next step: \(alarm.nextStep)", "Since: \(since)\(count)",
             "Runbook: \(runbook)#\(alarm.finding.kind)",
         ]
+    }
+
+    private func details(of alarm: AlarmView) -> [String] {
+        troubles[alarm.record.name]?.flatMap { $0.lines(linkingTo: console) } ?? []
+    }
+
+    /// The pages of the runs that `lines` name.
+    var links: [String] {
+        var seen: Set<String> = []
+        return notice.listed.flatMap { troubles[$0.record.name] ?? [] }.compactMap { $0.link(in: console) }
+            .filter { seen.insert($0).inserted }
     }
 
     /// CloudEvents 1.0, structured mode.
     var cloudEvent: String {
         let type = single.map { $0.record.isOpen ? "raised" : "cleared" } ?? "summary"
-        let alarms = notice.alarms.prefix(Self.listLimit).map { $0.document(runbook: runbook, time: Self.text) }
+        let alarms = notice.listed.map { $0.document(runbook: runbook, time: Self.text) }
         let data = JSONValue(members: [
             "title": .string(subject), "text": .string(lines.joined(separator: "\n")),
             "sender": .string("node-\(node)"),

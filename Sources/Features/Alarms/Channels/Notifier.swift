@@ -18,11 +18,16 @@ package struct Notifier: Sendable {
     }
 
     /// Returns when the receiver has accepted the notice; throws within the channel's time-out otherwise.
-    package func send(_ notice: AlarmNotice) async throws {
+    ///
+    /// - Parameter ownURL: where this node serves the console.
+    package func send(_ notice: AlarmNotice, about troubles: [String: [RunTrouble]] = [:], ownURL: String? = nil)
+        async throws
+    {
         guard let (destination, timeout) = settings.channels[notice.channel],
             let route = settings.policy.routes.first(where: { $0.channel == notice.channel })
         else { throw ChannelFailure("node \(node) has no such channel") }
-        let text = NoticeText(notice: notice, cluster: cluster, node: node, runbook: settings.runbook, now: Date())
+        var text = NoticeText(notice: notice, cluster: cluster, node: node, runbook: settings.runbook, now: Date())
+        (text.console, text.troubles) = (settings.consoleURL ?? ownURL, troubles)
         let networks = settings.allowedNetworks
         switch destination {
         case .webhook(let endpoint, let key):
@@ -31,7 +36,7 @@ package struct Notifier: Sendable {
                 if let failure = await client.deliver(event, id: id, key: key, headers: login) { throw failure }
             }
         case .chat(let endpoint, let service):
-            let message = service.message(title: text.subject, lines: text.lines).serialized()
+            let message = service.message(title: text.subject, lines: text.lines, links: text.links).serialized()
             try await endpoint.send(timeoutSeconds: timeout, allowing: networks) { client, login in
                 try await client.notify(message, headers: login + [("Content-Type", "application/json")])
             }

@@ -46,6 +46,9 @@ package struct AlarmNotice: Hashable, Sendable {
     /// Whether the sender has no quorum, and reports only its own view.
     package let isWithoutQuorum: Bool
 
+    /// Those that a summary names. It counts the rest.
+    package var listed: ArraySlice<AlarmView> { alarms.prefix(20) }
+
     /// Follows from replicated state alone: the same for every attempt, by whichever node.
     package var id: String {
         let parts = alarms.map { alarm in

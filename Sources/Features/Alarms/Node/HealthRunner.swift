@@ -10,6 +10,7 @@ import Node
 import Outcomes
 import ReplicaCore
 import StateMachine
+import StateStore
 import Synchronization
 
 /// Runs the node's `HealthMonitor` on a thread that never touches a disk, and performs its actions.
@@ -178,7 +179,13 @@ final class HealthRunner: Sendable {
     /// - Returns: why it was not delivered; nil if it was.
     func send(_ notice: AlarmNotice) async -> String? {
         do {
-            try await notifier.withLock { $0 }.send(notice)
+            let finder = TroubleFinder(
+                queries: base.queries,
+                views: base.configuration.installation.schema.catalogue.views
+            )
+            let troubles = await finder.troubles(of: notice)
+            let url = base.vitals.clientURL.withLock { $0 }
+            try await notifier.withLock { $0 }.send(notice, about: troubles, ownURL: url)
             attempts.withLock { $0[notice.channel, default: (0, 0)].delivered += 1 }
             return nil
         } catch {

@@ -1,4 +1,5 @@
 import ClusterTransport
+import CommandLineClient
 import Gateway
 import Identifiers
 import Node
@@ -28,6 +29,8 @@ package final class ClientDirectory: Sendable {
         let shown = ["0.0.0.0", "::"].contains(host) ? Self.anyHost : Self.bracketed(host)
         let url = advertised ?? "\(isSecure ? "https" : "http")://\(shown):\(port)"
         state.withLock { $0.urls[context.node.rawValue] = url }
+        let named = url.replacing(Self.anyHost, with: SystemInfo.hostName())
+        context.vitals.clientURL.withLock { $0 = named }
     }
 
     /// By node. One that is down keeps the URL that it had when it was last asked.
