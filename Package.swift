@@ -511,7 +511,7 @@ let targets: [Target] = [
             "Authentication", "BPMNModel", "BPMNParsing", "BuiltInJobs", "Bundles", "BundlesCommands",
             "CBundlesConsole", "CommandLineClient", "Console", "FeatureKit", "Gateway", "HTTPAPI", "HTTPMessages",
             "Identifiers", "JSON", "Node", "PluginManifest", "PluginStore", "ProcessEngine", "ProcessesCommands",
-            "ProcessesFeature", "StateMachine",
+            "ProcessesFeature", "Records", "StateMachine",
         ]
     ),
     .library(

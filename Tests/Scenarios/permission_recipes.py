@@ -200,7 +200,7 @@ def private_version(site, _):
     return Sample([changed["targetProcessDefinitionKey"]], {})
 
 
-@recipe("Key}/(retry|retries)")
+@recipe("Key}/(rerun|retry|retries)")
 def failed_run(site, _):
     def deploy(job):
         site.admin.deploy({"retried.bundle.yaml": f"{{name: retried, steps: [{{id: work, job: {job}}}]}}"})
@@ -209,7 +209,7 @@ def failed_run(site, _):
     key = start(site, "retried")
     site.post(f"/v2/jobs/{site.activate(kind)['jobKey']}/failure", retries=0)
     deploy(site.fresh())
-    return Sample([key if site.operation.endswith("retry") else latest(site, "retried")], {})
+    return Sample([key if site.operation.endswith(("rerun", "retry")) else latest(site, "retried")], {})
 
 
 @recipe("InstanceKey}/migration")

@@ -21,7 +21,8 @@ class Backfill(unittest.TestCase):
         self.assertIn("2 queued", backfill(20, 21))
         self.assertIn("5 queued", backfill(1, 5))
 
-        self.assertRegex(backfill(1, 5), "times before 2020-01-05T00:00.* may have run already")
+        self.assertIn("0 queued, 5 already run", backfill(1, 5))
         self.assertIn("1 queued, 2 already run", backfill(20, 22))
+        self.assertIn("14 queued, 8 already run", backfill(1, 22))
         days = [run["businessId"] for run in thalweg.api.search("/v2/process-instances") if run.get("businessId")]
-        self.assertEqual((len(days), len(set(days))), (8, 8))
+        self.assertEqual((len(days), len(set(days))), (22, 22))

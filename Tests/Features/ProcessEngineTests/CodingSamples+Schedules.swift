@@ -103,6 +103,8 @@ extension CodingSamples {
         ("remoteRunRemoved", RemoteRunRemoved(key)),
         ("expectationSaved", ExpectationSaved(ExpectationRecord(key: key, awaitedSince: 1, successDueAt: 2))),
         ("expectationRemoved", ExpectationRemoved(key)),
+        ("pastTimesSaved", PastTimesSaved(PastTimesRecord(key: key, first: 1, last: 3, step: 2, number: 1))),
+        ("pastTimesRemoved", PastTimesRemoved(key)),
         ("runWarned", RunWarned(key: key, reason: "a")),
         ("runPlaceFreed", RunPlaceFreed(key: key)), ("runMessageExpired", RunMessageExpired(messageKey: key)),
         (
@@ -126,7 +128,7 @@ extension CodingSamples {
             .report(.incident(instance: key, raisedAt: 1)), .report(.incident(instance: key, raisedAt: nil)),
             .cancellation(key), .quarantinedStart(definition: key, eventID: "e"),
             .report(.failed(instance: key, reason: text)), .report(.waits(instance: key)),
-            .report(.published(run: key)),
+            .report(.published(run: key)), .report(.replaced(instance: key, by: other)),
             .slots(
                 .change(.start(RemoteStart(key: key, messageName: "m", correlationKey: "k", timeToLive: 1)), epoch: 1)
             ),

@@ -172,6 +172,24 @@ import Testing
         #expect(refusal { try world.send(wide) }.contains("shorter"))
     }
 
+    @Test func `a backfill skips the times that have completed, also after their runs are dropped`() throws {
+        try world.save(#""cron":"0,10,15 * * * *","timeZone":"UTC","endsAt":"2021-01-01","keepRuns":2"#, of: "quick")
+        func backfill(_ from: String, _ until: String) throws -> [Int64?] {
+            let command = BackfillSchedule(address, from: "2020-01-01T" + from, until: "2020-01-01T" + until)
+            let answer = try world.send(command)?.as(ScheduleAnswer.self)
+            try world.pass(seconds: 1)
+            return [answer?.queued, answer?.known]
+        }
+
+        #expect(try backfill("10:00", "12:59") == [9, 0])
+        #expect(try backfill("07:00", "07:59") == [3, 0])
+        #expect(try backfill("06:00", "13:59") == [12, 12])
+        try world.save(#""cron":"*/5 * * * *","timeZone":"UTC","endsAt":"2021-01-01","keepRuns":2"#, of: "quick")
+        #expect(try backfill("10:00", "10:59") == [9, 3])
+
+        #expect(world.started.count == 33 && Set(world.started).count == 33)
+    }
+
     @Test func `new times begin when they are saved, and runs under way go on`() throws {
         try world.save(#""cron":"0 * * * *","timeZone":"UTC""#)
         try world.pass(seconds: 5_400)

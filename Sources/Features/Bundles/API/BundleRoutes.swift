@@ -44,6 +44,7 @@ package enum BundleRoutes {
             return .json(try await inTurn { CompiledBundle.declaredInputs(in: source) })
         },
         ValidationRoute.route,
+        RunAgainRoute.route,
     ]
 
     private static let schema = BundleSchema.text(jobs: BuiltInJobs.declarations)

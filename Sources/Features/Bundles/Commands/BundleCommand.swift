@@ -23,8 +23,7 @@ struct BundleCommand: AsyncParsableCommand {
             """,
         subcommands: [
             BundleListCommand.self, BundleLintCommand.self, BundleRunCommand.self, BundleRetryCommand.self,
-            BundleShowCommand.self,
-            BundleSchemaCommand.self,
+            BundleRerunCommand.self, BundleShowCommand.self, BundleSchemaCommand.self,
         ],
         defaultSubcommand: BundleListCommand.self,
         aliases: ["bundle"]

@@ -15,7 +15,7 @@ enum RetryRoutes {
             .POST,
             "/thalweg/v1/process-instances/{processInstanceKey}/retry",
             "Move a failed run to another version of its bundle, and start the failed steps afresh",
-            needs: .oneOf([.modifyInstance]),
+            needs: .oneOf([.modifyInstance, .deploy]),
             audit: .processInstance.action("MODIFY"),
             takes: shape.and(["processDefinitionKey?": .key]),
             gives: ["changeKey": .key, "summary": .text, "skippedElementIds": [.text]],
@@ -26,7 +26,7 @@ enum RetryRoutes {
             .POST,
             "/thalweg/v1/bundles/{processDefinitionKey}/retries",
             "Retry the failed runs of a bundle's earlier versions with this version",
-            needs: .oneOf([.modifyInstance]),
+            needs: .oneOf([.modifyInstance, .deploy]),
             audit: .processInstance.action("MODIFY"),
             takes: shape.and(["after?": .key]),
             gives: ["items": [["processInstanceKey": .key, "summary error": .text.orNull]], "next": Shape.key.orNull],
@@ -74,7 +74,8 @@ enum RetryRoutes {
         ])
         var search = SearchRequest(view: view, filter: failed, limit: Self.runsPerRequest)
         if let after = try body.key("after") { search.position = .after([.key(after)]) }
-        let keys = try await call.narrowed(to: .modifyInstance).page(search).rows.map {
+        let mayDeploy = call.access?.allows(.deploy) == true
+        let keys = try await call.narrowed(to: mayDeploy ? .updateInstance : .modifyInstance).page(search).rows.map {
             Key($0.integer("processInstanceKey", of: view) ?? 0)
         }
         var items: [JSONValue] = []

@@ -193,7 +193,7 @@ enum ScheduleRoutes {
             "Queue the runs of a past span of time",
             needs: .oneOf([.createInstance]),
             audit: .resource,
-            takes: ["from until": .name],
+            takes: ["from until": .name, "force?": .boolean],
             query: .inTenant,
             gives: ["queued alreadyRun": .integer],
             handler: backfill
@@ -345,7 +345,8 @@ enum ScheduleRoutes {
     private static func backfill(_ call: Call) async throws -> Response {
         let body = try call.object()
         let (from, until) = (try body.requiredString("from"), try body.requiredString("until"))
-        let command = BackfillSchedule(try address(call), from: from, until: until)
+        let isForced = try body.bool("force") ?? false
+        let command = BackfillSchedule(try address(call), from: from, until: until, isForced: isForced)
         try await call.checkQuota(of: command.tenantID, startsInstance: true)
         let answer = try await answer(to: command, call)
         return .json(JSONValue(members: ["queued": .int(answer.queued), "alreadyRun": .int(answer.known)]))

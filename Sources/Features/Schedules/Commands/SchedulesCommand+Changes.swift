@@ -60,12 +60,16 @@ extension SchedulesCommand {
         @Option(help: ArgumentHelp("The end of the range.", valueName: "time"))
         var until: String
 
+        @Flag(help: "Also run times that are so old that the schedule cannot tell whether they have run.")
+        var force = false
+
         @OptionGroup var common: CommonOptions
 
         func run() async throws {
             try await self.common.perform { session in
-                let body = JSONFields(texts: ["from": self.from, "until": self.until]).value
-                let request = session.request(.post, .schedule, self.name, action: "backfill", body: body)
+                var body = JSONFields(texts: ["from": self.from, "until": self.until])
+                if self.force { body["force"] = .bool(true) }
+                let request = session.request(.post, .schedule, self.name, action: "backfill", body: body.value)
                 let answer = try await session.connection.send(request)
                 try session.show(answer) {
                     ["\(answer.digits("queued")) queued, \(answer.digits("alreadyRun")) already run"]

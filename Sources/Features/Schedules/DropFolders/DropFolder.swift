@@ -122,8 +122,31 @@ final class DropFolder: Sendable {
     }
 
     /// The oldest first.
-    func claims() throws -> [Claim] {
-        try Self.files(in: work) {
+    func claims() throws -> [Claim] { try Self.claims(in: work) }
+
+    /// The files in `.failed`, and the notes beside them.
+    func failedClaims() throws -> [Claim] {
+        let failed = openat(inbox, ".failed", O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)
+        guard failed >= 0 else { return [] }
+        defer { close(failed) }
+        return try Self.claims(in: failed)
+    }
+
+    /// Moves a file from `.failed` to `.done`, and removes its note.
+    ///
+    /// - Parameter entries: those of one claim. The note has the longer name.
+    func settleRepaired(_ entries: [Claim]) throws {
+        let failed = try Self.subfolder(".failed", of: inbox)
+        defer { close(failed) }
+        let done = try Self.subfolder(".done", of: inbox)
+        defer { close(done) }
+        guard let file = entries.first?.entry else { return }
+        unlinkat(failed, file + ".error", 0)
+        guard renameat(failed, file, done, file) == 0 || errno == ENOENT else { throw FolderFailure("move '\(file)'") }
+    }
+
+    private static func claims(in folder: Int32) throws -> [Claim] {
+        try files(in: folder) {
             $0.prefixMatch(of: #/[0-9]{8}T[0-9]{6}Z\.[0-9a-f]{16}-./#.matchingSemantics(.unicodeScalar)) != nil
         }
         .found.keys.sorted().map { Claim(entry: $0) }

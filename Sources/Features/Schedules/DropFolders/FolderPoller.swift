@@ -35,6 +35,7 @@ struct FolderPoller {
     private var offers: [DropFolder.Claim: OfferFile] = [:]
     /// The files in `.work` that are dead letters, or cannot be read or moved. They do not count towards `claimLimit`.
     private var stuckCount = 0
+    private var nextRepairCheck = ContinuousClock.now
     /// The problem that was last reported to the schedule.
     private var reported: (problem: String, at: ContinuousClock.Instant)?
 
@@ -108,6 +109,20 @@ struct FolderPoller {
             }
         }
         if let failure { throw failure }
+        try await settleRepaired(in: folder)
+    }
+
+    /// Moves the files on whose failed runs were run again and have completed. The more there are, the less often.
+    private mutating func settleRepaired(in folder: DropFolder) async throws {
+        guard .now >= nextRepairCheck else { return }
+        let failed = Dictionary(grouping: try await blocking { try folder.failedClaims() }, by: \.id)
+        nextRepairCheck = .now + .milliseconds(1_500 + 20 * failed.count)
+        let question = Command(FindRepairedFiles(subject.schedule, claims: failed.keys.sorted()))
+        guard !failed.isEmpty, case .answered(let answer) = await commands.submit(question, options: RequestOptions())
+        else { return }
+        for claim in FindRepairedFiles.claims(in: answer) {
+            try await blocking { try folder.settleRepaired(failed[claim] ?? []) }
+        }
     }
 
     /// - Returns: false if the group does not respond; the next scan retries in the same order.

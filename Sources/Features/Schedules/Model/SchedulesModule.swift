@@ -11,7 +11,7 @@ extension Module {
         records: [
             ScheduleRecord.self, CalendarRecord.self, RunRecord.self, DeliveryRecord.self, WatchRecord.self,
             WatchCursorRecord.self, RemoteRunRecord.self, ExpectationRecord.self, TriggerLetterRecord.self,
-            TenantRoomRecord.self, TurnRecord.self,
+            TenantRoomRecord.self, PastTimesRecord.self, TurnRecord.self,
         ],
         views: [.schedule, .calendar, .scheduleRun, .scheduleDeadLetter],
         events: [
@@ -22,6 +22,7 @@ extension Module {
             RunPlaceFreed.self, RunWarned.self,
             RunMessageExpired.self, TriggerLetterKept.self, TriggerLetterReplayed.self,
             TriggerLetterDiscarded.self, TenantRoomSaved.self, TenantRoomRemoved.self,
+            PastTimesSaved.self, PastTimesRemoved.self,
             TurnSaved.self, TurnRemoved.self,
         ],
         commands: [
@@ -29,7 +30,7 @@ extension Module {
             ChangeCalendar.self, PreviewSchedule.self, DeliverWebhook.self, OfferFile.self, ShowWebhookSecret.self,
             PollWatches.self, OpenWatch.self, DeliverWatchedEvent.self, DeliverEvents.self, ReportFolder.self,
             ChangeTriggerLetters.self, CheckSchedules.self, ReviewQuotas.self, DeliverWatchedEvents.self,
-            SeekWatch.self,
+            SeekWatch.self, FindRepairedFiles.self,
         ],
         internalCommands: [AdvanceSchedule.self, FollowCalendar.self, HaltSchedule.self, ForgetDeliveries.self],
         answers: [ScheduleAnswer.self, SchedulePreview.self, FileVerdict.self, WebhookSecret.self, WatchAnswer.self],
@@ -43,7 +44,7 @@ extension Module {
                 "Messages of triggers that no instance has taken."
             ),
         ],
-        migrations: [Scheduler.wakingQueues],
+        migrations: [Scheduler.wakingQueues, Scheduler.markingForgottenTimes],
         featureLevel: 6,
         link: { group, environment in
             ScheduledInstances.observeInstances(in: &environment)

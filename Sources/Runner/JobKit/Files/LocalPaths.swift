@@ -11,8 +11,15 @@ package enum LocalPaths {
     /// Stands for a path that a program's text contains. It counts only if it is in a folder of some runner.
     package static func mentioned(_ path: String) -> String { machine + path + "/*" }
 
-    /// Whether a text has the path of a file that a trigger has claimed in a drop folder.
-    package static func isDropped(_ text: String) -> Bool { text.utf8.firstRange(of: "/.work/".utf8) != nil }
+    /// Whether a text has the path of a file that a trigger has claimed in a drop folder. A run that is run
+    /// again finds it in `.failed` or `.done`, where its name begins with the time of the claim.
+    package static func isDropped(_ text: String) -> Bool {
+        if text.utf8.firstRange(of: "/.work/".utf8) != nil { return true }
+        return ["/.failed/", "/.done/"].contains { folder in
+            guard let name = text.utf8.firstRange(of: folder.utf8)?.upperBound else { return false }
+            return text.utf8[name...].dropFirst(15).starts(with: "Z.".utf8)
+        }
+    }
 
     /// The values of the arguments that are declared as paths, at any depth. They may name objects.
     package static func named(in value: JSONValue?, by arguments: [JobArgument]) -> [String] {

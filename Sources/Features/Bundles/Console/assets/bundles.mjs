@@ -4,6 +4,7 @@ import { h } from './element.mjs';
 import { duration } from './figures.mjs';
 import { moment, stateSign } from './parts.mjs';
 import { rowLink } from './resources.mjs';
+import { may, mayOnInstances } from './rights.mjs';
 import { linkTo } from './route.mjs';
 import { t } from './text.mjs';
 
@@ -155,3 +156,8 @@ export const runColumns = now => ({
         order: run => (run.hasIncident && !run.endDate ? -1 : lengthOf(run, now)),
     },
 });
+
+/** Whether the user may move failed runs to another version. */
+export const mayMoveRuns = (console, bundle) =>
+    mayOnInstances(console, 'UPDATE', bundle) &&
+    (mayOnInstances(console, 'MODIFY', bundle) || may(console, 'RESOURCE CREATE', '*'));

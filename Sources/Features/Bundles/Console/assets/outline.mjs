@@ -1,7 +1,7 @@
 // The inputs and steps of a bundle, read from the model that it was compiled to; and forms for its inputs.
 
 import { command } from './api.mjs';
-import { latestVersion } from './bundles.mjs';
+import { latestVersion, scheduleOf } from './bundles.mjs';
 import { declaredForm } from './declared.mjs';
 import { parseXML } from './diagram/xml.mjs';
 import { askLoaded } from './forms.mjs';
@@ -94,24 +94,32 @@ async function loadStart(reader, bundle, run) {
     return { latest, inputs: declaredForm(inputs, run && (await inputsOf(reader, run, inputs))) };
 }
 
+/** The inputs that a form has left empty are null, or the run would keep their earlier values. */
+function runAgain(run, { processDefinitionKey }, inputs, values) {
+    const variables = { ...Object.fromEntries(inputs.names.map(name => [name, null])), ...inputs.read(values) };
+    const cancel = run.endDate ? undefined : (values.cancels ?? Boolean(scheduleOf(run)));
+    const path = `/thalweg/v1/process-instances/${run.processInstanceKey}/rerun`;
+    return command('POST', path, { processDefinitionKey, variables, cancel });
+}
+
 /**
  * Asks for the inputs, and runs the latest version.
- * @param {{run?: object, mayCancel?: boolean}} [again] the run whose inputs the form begins with
+ * @param {{run?: object, mayCancel?: boolean}} [again] the run that is run again
  */
 export function askToRun(console, bundle, { run, mayCancel } = {}) {
     const cancels = { name: 'cancels', label: t('runs.cancel-old'), type: 'checkbox', value: run?.hasIncident };
-    const form = ({ latest: { processDefinitionKey, tenantId, version }, inputs }) => ({
+    const isScheduled = Boolean(run && scheduleOf(run));
+    const notes = [run && t('runs.again-hint'), isScheduled && !run.endDate && t('runs.again-replaces')];
+    const form = ({ latest, latest: { processDefinitionKey, tenantId, version }, inputs }) => ({
         title: t('runs.start-title', { name: bundle.processDefinitionId }),
         confirm: t('runs.start'),
         tenantId,
-        text: t('runs.start-version', { version }),
-        fields: [...inputs.fields, mayCancel && cancels],
-        async send(values) {
+        text: [t('runs.start-version', { version }), ...notes].filter(Boolean).join(' '),
+        fields: [...inputs.fields, mayCancel && !isScheduled && cancels],
+        send(values) {
+            if (run) return runAgain(run, latest, inputs, values);
             const body = { processDefinitionKey, tenantId, variables: inputs.read(values) };
-            const started = await command('POST', '/v2/process-instances', body);
-            // The new run exists, so the dialog must not stay to be confirmed again.
-            if (values.cancels) await cancelRun(run).catch(error => console.tell(error.message, true));
-            return started;
+            return command('POST', '/v2/process-instances', body);
         },
         done: t('runs.started'),
         then: started => console.go(linkTo('run', started.processInstanceKey)),

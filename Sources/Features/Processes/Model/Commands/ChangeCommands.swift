@@ -5,7 +5,7 @@ extension EngineCommands {
     static let changes: [any CommandKind.Type] = [
         Command.ModifyInstance.self, Command.MigrateInstance.self, Command.SuspendInstance.self,
         Command.ResumeInstance.self, Command.AssignBusinessID.self, ChangeInstanceState.self,
-        CreateRuleMigration.self, RehearseRuleMigration.self, RetryRun.self,
+        CreateRuleMigration.self, RehearseRuleMigration.self, RetryRun.self, RunAgain.self,
     ]
 }
 

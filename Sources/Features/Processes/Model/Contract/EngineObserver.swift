@@ -10,6 +10,13 @@ package protocol EngineObserver: Sendable {
     /// A tagged root instance of the first group has ended.
     func instanceEnded(_ key: Key, tags: [String], in transaction: Transaction) throws
 
+    /// An instance with such tags has ended, and is about to be run again in the first group.
+    ///
+    /// - Returns: the run that awaits the report `started`, if any.
+    /// - Throws: a rejection if it may not run now.
+    func reopenRun(of instance: Key, for creation: inout Command.CreateInstance, in transaction: Transaction) throws
+        -> Key?
+
     /// An incident was raised in this root instance, or in an instance that it called.
     func incidentRaised(under root: Key, in transaction: Transaction) throws
 

@@ -17,8 +17,15 @@ struct Instances: EnginePart, EmitsEvents, QueuesSteps, UsesTransaction, UsesDat
     }
 
     /// The same for any definition, also a private one.
-    func start(_ definition: DefinitionRecord, _ command: Command.CreateInstance, request: RequestID) throws -> Answer?
-    {
+    ///
+    /// - Parameter replaced: an instance that is about to be cancelled, and hands on its business id.
+    func start(
+        _ definition: DefinitionRecord,
+        _ command: Command.CreateInstance,
+        request: RequestID,
+        keepsRequester: Bool = false,
+        replacing replaced: Key? = nil
+    ) throws -> Answer? {
         let process = try process(definition.key)
         let placements = try command.startElementIDs.map {
             Placement(
@@ -28,7 +35,7 @@ struct Instances: EnginePart, EmitsEvents, QueuesSteps, UsesTransaction, UsesDat
         }
         let starts = placements.isEmpty ? [try startEvent(of: process)] : []
         try self.variables.checkNames(command.variables)
-        if let businessID = command.businessID { try checkIsFree(businessID, for: definition) }
+        if let businessID = command.businessID, replaced == nil { try checkIsFree(businessID, for: definition) }
         let variables: VariableDocument
         do {
             variables = try mappings.withInputs(command.variables, of: process)
@@ -49,7 +56,7 @@ struct Instances: EnginePart, EmitsEvents, QueuesSteps, UsesTransaction, UsesDat
                 depth: 0,
                 awaitingRequest: command.awaitedResult == nil ? nil : request,
                 awaitedVariables: command.awaitedResult?.fetchVariables ?? [],
-                startedBy: transaction.request == request ? transaction.caller : command.startedBy
+                startedBy: transaction.request == request && !keepsRequester ? transaction.caller : command.startedBy
             ),
             process: process,
             variables: variables,

@@ -242,7 +242,7 @@ struct RemoteStarts: EnginePart, EmitsEvents, UsesTransaction, UsesInstances, Us
     }
 
     /// A start may have come back to the first group with its slot.
-    private func report(_ report: RunReport) throws {
+    func report(_ report: RunReport) throws {
         guard group == EngineGroups.instances else {
             return try transfers.send(EngineGroups.instances, .report(report))
         }

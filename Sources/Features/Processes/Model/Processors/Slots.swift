@@ -68,7 +68,7 @@ struct Slots: EnginePart, EmitsEvents, UsesTransaction, UsesInstances, UsesMessa
 
     /// The gateway gives a redirected request a new number, so the old one gets a receipt: a duplicate that is still in
     /// transit must not be executed if the slot has arrived by then. An idempotency key does not change.
-    private func redirect(_ request: RequestID, to target: GroupID) -> Answer {
+    func redirect(_ request: RequestID, to target: GroupID) -> Answer {
         if request.lane != .client { transaction.receipt = .redirection(to: target) }
         return .content(Answer.Redirection(to: target))
     }

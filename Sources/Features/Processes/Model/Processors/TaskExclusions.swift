@@ -10,7 +10,7 @@ extension UserTasks {
     func excluded(at active: ActiveElement, countsPending: Bool) throws -> [Party] {
         guard let rule = active.element[extension: "exclude"] else { return [] }
         let instance = active.instance.record
-        var parties = rule["requester"] == "true" ? [instance.startedBy] : []
+        var parties = try rule["requester"] == "true" ? [instance.startedBy] + editors(of: instance) : []
         for task in try tasks(named: rule.names("approvers"), seenFrom: active) {
             parties.append(countsPending ? try completer(of: task) : task.completedBy)
         }
@@ -31,9 +31,10 @@ extension UserTasks {
             return ["", "ldap:", "oidc:"].contains { $0 + assignee == party.name }
         }
         guard let found else { return }
-        let deed =
+        var deed =
             found == active.instance.record.startedBy
             ? "started this request" : "completed another task of this request"
+        if try editors(of: active.instance.record).contains(found) { deed = "changed the inputs of this request" }
         throw Rejection(
             .forbidden,
             "'\(found.name ?? "")' \(deed), and is excluded from '\(task.name ?? task.elementID)'. "
@@ -68,6 +69,10 @@ extension UserTasks {
             guard let loop = try items.loop(separating: task) else { return true }
             return listsItself && loop == items.innermost && task.elementID == active.element.id
         }
+    }
+
+    private func editors(of instance: ProcessInstanceRecord) throws -> [Party] {
+        try InputEditors(ofRun: instance.rootInstanceKey, in: state).parties
     }
 
     /// `*` stands for all tasks of the root instance and of the instances that it has called.

@@ -70,6 +70,8 @@ package enum RunReport: Hashable, Sendable {
     case published(run: Key)
     /// Only release 0.5.0 sends it, and it is ignored.
     case warned(instance: Key, elementID: String)
+    /// It is run again, and cancelled next. Since feature level 6.
+    case replaced(instance: Key, by: Key)
 }
 
 extension RunReport: BinaryCodable {
@@ -97,6 +99,9 @@ extension RunReport: BinaryCodable {
         case .warned(let instance, let elementID):
             writer.writeStep(7, instance)
             writer.write(elementID)
+        case .replaced(let instance, let successor):
+            writer.writeStep(8, instance)
+            writer.write(successor)
         }
     }
 
@@ -111,6 +116,7 @@ extension RunReport: BinaryCodable {
         case 5: self = .waits(instance: key)
         case 6: self = .published(run: key)
         case 7: self = .warned(instance: key, elementID: try reader.string())
+        case 8: self = .replaced(instance: key, by: try reader.key())
         default: throw DecodingFailure("Unknown kind of report on a run: \(kind)")
         }
     }

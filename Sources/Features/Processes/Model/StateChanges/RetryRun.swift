@@ -28,9 +28,10 @@ package struct RetryRun: EngineCommand, FieldCoded {
     package var document: VariableDocument? { inputs }
     package var culprit: Culprit { .key(.elementInstance, key) }
 
-    /// What a migration within one process and a repetition need.
+    /// What a migration within one process and a repetition need. Whoever may deploy decides what a run does anyway.
     package func authorize(_ access: Access, in state: any GroupState) throws {
         try Command.AssignBusinessID(key: key).authorize(access, in: state)
+        guard !access.allows(.deploy) else { return }
         try Command.modifyInstance(key, .init()).content.authorize(access, in: state)
     }
 
@@ -95,6 +96,7 @@ struct RunRetries: EnginePart, QueuesSteps, UsesTransaction, UsesIncidentResolut
         try authorization.authorizeMigration(of: run.key, to: target, move.instructions)
         try authorization.authorize(.repeatNode, on: run)
         let inputs = try self.inputs(of: move, given: command.inputs)
+        let editors = try self.editors(giving: command.inputs, to: run)
         _ = try migrations.migrate(
             Command.MigrateInstance(key: run.key, definitionKey: target, mappings: move.instructions)
         )
@@ -104,19 +106,30 @@ struct RunRetries: EnginePart, QueuesSteps, UsesTransaction, UsesIncidentResolut
         let steps = failed.map(\.elementID).filter { seen.insert($0).inserted }
         let passed =
             skipped.isEmpty ? "" : "; these new steps do not run: \(skipped.prefix(20).joined(separator: ", "))"
-        let details = JSONValue(members: [
-            "elementIds": .array(steps.map { .string($0) }), "skippedElementIds": .array(skipped.map { .string($0) }),
-        ])
+        var details =
+            JSONValue(members: [
+                "elementIds": .array(steps.map { .string($0) }),
+                "skippedElementIds": .array(skipped.map { .string($0) }),
+            ]).objectValue ?? JSONObject()
+        if let editors { details.set(InputEditors.member, editors.value) }
         let change = try modelChanges.recordChange(
             of: run,
             kind: "RETRY",
             summary: "\(steps.prefix(20).joined(separator: ", ")) with \(move.version)\(passed)",
             reason: command.reason,
             author: transaction.subject,
-            details: details.serialized()
+            details: JSONValue.object(details).serialized()
         )
         for record in failed { try restart(record, in: move) }
         return .made(key: change, tenantID: run.record.tenantID)
+    }
+
+    /// Nil unless the caller changes an input.
+    private func editors(giving inputs: VariableDocument, to run: InstanceContext) throws -> InputEditors? {
+        guard transaction.featureLevel >= 6 else { return nil }
+        let names = inputs.entries.map(\.name)
+        let earlier = try variables.visibleVariables(chain: [run.key], instance: run.key, only: names)
+        return try inputs.names(differingFrom: earlier).isEmpty ? nil : InputEditors().adding(transaction.caller)
     }
 
     private func move(of command: RetryRun) throws -> Move {

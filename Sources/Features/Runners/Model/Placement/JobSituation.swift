@@ -65,7 +65,7 @@ package struct ShowSituation: CommandKind, FieldCoded {
         situation.notes = job.routingNotes
         let trigger = try state.variable("trigger", scope: run, processInstance: run)?.value ?? []
         if let path = (try? JSONParser.parse(trigger))?.objectValue?["path"]?.stringValue, path.hasPrefix("/"),
-            let work = path.utf8.firstRange(of: "/.work/".utf8)
+            let work = ["/.work/", "/.failed/", "/.done/"].compactMap({ path.utf8.firstRange(of: $0.utf8) }).first
         {
             // The time and the random part of the claim, which JSON does not escape.
             let claim = path.utf8[work.upperBound...].prefix { $0 != UInt8(ascii: "-") }

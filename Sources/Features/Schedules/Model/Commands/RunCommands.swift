@@ -123,9 +123,13 @@ package struct BackfillSchedule: ScheduleCommand {
     package var target: ScheduleAddress
     private var from: String
     private var until: String
+    private var isForced: Bool?
 
     /// Both ends belong to the span. Without an offset they are on the clock of the schedule's zone.
-    package init(_ target: ScheduleAddress, from: String, until: String) {
+    ///
+    /// - Parameter isForced: whether instants run although they may have run before.
+    package init(_ target: ScheduleAddress, from: String, until: String, isForced: Bool = false) {
+        self.isForced = isForced ? true : nil
         (self.target, self.from, self.until) = (target, from, until)
     }
 
@@ -133,6 +137,7 @@ package struct BackfillSchedule: ScheduleCommand {
         try target.fields(&visitor)
         try visitor.field("from", &from)
         try visitor.field("until", &until)
+        try visitor.field("force", &isForced, since: 6)
     }
 
     package func authorize(_ access: Access, in state: any GroupState) throws {
@@ -156,13 +161,14 @@ package struct BackfillSchedule: ScheduleCommand {
                 "The span has more than \(room) runs, which is all that the queue can take. Choose a shorter one"
             )
         }
-        if let horizon = try schedule.horizon, wanted.contains(where: { $0.scheduledAt < horizon }) {
-            let time = Zone.text(ofUTC: horizon.seconds)
+        if isForced != true, let forgotten = try schedule.forgottenTimes,
+            wanted.contains(where: { forgotten.contains($0.scheduledAt.seconds) })
+        {
+            let time = Zone.text(ofUTC: forgotten.upperBound + 1)
             throw Rejection(
                 .invalidState,
-                "'\(target.name)' keeps only its last \(schedule.row.limits.kept) runs, so times before \(time) may "
-                    + "have run already. Start from that time. To run earlier times anyway, backfill a copy of the "
-                    + "schedule that has another name"
+                "'\(target.name)' has no record of its oldest runs, so times before \(time) may have run already. "
+                    + "Start from that time, or run them anyway with --force, which needs feature level 6"
             )
         }
         for var run in wanted {

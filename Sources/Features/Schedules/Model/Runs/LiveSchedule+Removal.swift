@@ -72,6 +72,7 @@ extension LiveSchedule {
         try removeTurns()
         try removeWatch()
         try removeExpectation()
+        try removePastTimes()
         try transaction.subscribe(schedule: row.key, name: row.name, tenantID: row.tenantID, to: nil)
         try HaltSchedule.lift(row.key, in: transaction)
         try transaction.emit(ScheduleRemoved(row.key))

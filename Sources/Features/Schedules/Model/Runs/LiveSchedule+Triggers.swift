@@ -41,7 +41,10 @@ extension LiveSchedule {
         guard let last = try rows.scan(DeliveryRecord.identified, values, isReversed: true, limit: 1).first else {
             return false
         }
-        if last.claim != nil, last.outcome != .completed { return last.outcome == nil }
+        if last.claim != nil, last.outcome != .completed {
+            // A file that has failed may be running again.
+            return try last.outcome == nil || state.rows(RunRecord.self).get(last.key)?.state == .running
+        }
         return last.repeatsUntil > now
     }
 
@@ -95,7 +98,7 @@ extension LiveSchedule {
         // A dead letter may still start, so its file stays in place and its repetition is a duplicate.
         let isKept = try run.state == .failed && state.isDeadLetter(run.key)
         if run.cause == .file, !isKept, let delivery = try state.rows(DeliveryRecord.self).get(run.key),
-            delivery.claim != nil
+            delivery.claim != nil, delivery.outcome != .completed
         {
             try settleClaim(delivery, as: run.state)
         }

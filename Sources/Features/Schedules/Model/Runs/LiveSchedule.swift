@@ -10,6 +10,8 @@ final class LiveSchedule {
     var progress: ScheduleProgress
     /// Whether it may have more ended runs than it keeps.
     private var mustEvict = false
+    /// Read once for all times of a backfill.
+    var completedTimes: [PastTimesRecord]?
 
     init(_ row: ScheduleRecord, in transaction: Transaction) {
         self.transaction = transaction
@@ -60,7 +62,10 @@ final class LiveSchedule {
             let spared = Set(all.filter(isAlarming).suffix(kept).map(\.key))
             surplus = Array(all.filter { !spared.contains($0.key) }.dropLast(kept))
         }
-        for run in surplus { try transaction.emit(RunRemoved(run.key)) }
+        for run in surplus {
+            try transaction.emit(RunRemoved(run.key))
+            try noteDropped(run)
+        }
         progress.over -= Int64(surplus.count)
     }
 
@@ -100,10 +105,10 @@ final class LiveSchedule {
         }
     }
 
-    /// Whether a run with the same id waits, runs or has completed, as far as rows are kept.
+    /// Whether a run with the same id waits, runs or has completed.
     func has(_ run: RunRecord) throws -> Bool {
         try state.rows(RunRecord.self).scan(RunRecord.identified, [.key(row.key), .text(run.runID)])
-            .contains { [.queued, .running, .completed].contains($0.state) }
+            .contains { [.queued, .running, .completed].contains($0.state) } || hasCompletedLongAgo(run)
     }
 
     /// Whether the overlap policy takes another run.
@@ -242,7 +247,7 @@ final class LiveSchedule {
     }
 
     /// Takes a run out of the queue.
-    private func begin(_ run: RunRecord) throws -> RunRecord {
+    func begin(_ run: RunRecord) throws -> RunRecord {
         try beginTurn(run.key)
         var run = run
         (run.state, run.startedAt, run.processID, run.variables) = (.running, now, row.processID, [])

@@ -121,6 +121,8 @@ extension ScheduledInstances: EngineObserver {
             try Scheduler.instanceEnded(instance, as: .failed, reason: reason, in: transaction)
         case .waits(let instance): try Scheduler.instanceWaits(instance, in: transaction)
         case .warned: break
+        case .replaced(let instance, let successor):
+            try Scheduler.instanceReplaced(instance, by: successor, in: transaction)
         case .published(let run): try Scheduler.runPublished(run, in: transaction)
         }
     }
@@ -129,6 +131,12 @@ extension ScheduledInstances: EngineObserver {
         guard follows(tags: tags) else { return }
         let reason = try failureReason(of: key, in: transaction.state)
         try Scheduler.instanceEnded(key, as: state(of: key, in: transaction), reason: reason, in: transaction)
+    }
+
+    func reopenRun(of instance: Key, for creation: inout Command.CreateInstance, in transaction: Transaction) throws
+        -> Key?
+    {
+        try Scheduler.reopenRun(of: instance, for: &creation, in: transaction)
     }
 
     func incidentRaised(under root: Key, in transaction: Transaction) throws {

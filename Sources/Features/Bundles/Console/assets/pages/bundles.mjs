@@ -117,7 +117,7 @@ function view(console, bundle) {
         },
         resources.cardActions(link(t('bundles.all-runs'), all)),
     );
-    const mayRetry = ['UPDATE', 'MODIFY'].every(verb => mayOnInstances(console, verb, nameOf(bundle)));
+    const mayRetry = bundles.mayMoveRuns(console, nameOf(bundle));
     const source = card(t('bundles.source'), resources.codeBlock(t('bundles.source'), data.outline?.source));
     return {
         title: bundle.name ?? nameOf(bundle),

@@ -1,7 +1,7 @@
 // One run of a bundle: its steps, log, inputs and results, and the ways on from a failure.
 
 import { allOf, command, download, saveFile } from '../api.mjs';
-import { latestVersion, lengthOf, markFailures, runSign, scheduleOf } from '../bundles.mjs';
+import { latestVersion, lengthOf, markFailures, mayMoveRuns, runSign, scheduleOf } from '../bundles.mjs';
 import { h } from '../element.mjs';
 import { bytes, duration } from '../figures.mjs';
 import { formButton } from '../forms.mjs';
@@ -14,6 +14,7 @@ import { linkTo, linkWith } from '../route.mjs';
 import { t } from '../text.mjs';
 import { editorLink } from './bundles.mjs';
 import { failedExpressions, loadFailedExpressions } from './failed-expressions.mjs';
+import { loadChanges } from './instance-changes.mjs';
 import { resolveIncident, resolveLabel } from './resolution.mjs';
 import { loadLog, logCard } from './run-log.mjs';
 import { askToRetry } from './run-retry.mjs';
@@ -41,6 +42,7 @@ async function load(reader, console) {
         outline,
         trace: console.data?.run?.endDate ? console.data.trace : loadTrace(reader, run),
         log: loadLog(reader, console, run),
+        changes: loadChanges(reader, key),
         latest: latestVersion(reader, run),
         incidents: run.endDate ? [] : reader.search(incidents, { state: 'ACTIVE' }).then(found => found.items),
         files: !run.endDate && reader.find(filesPath(run)),
@@ -60,7 +62,7 @@ function failure(console, incident) {
     const isResolvable = Boolean(incident.jobKey) || incident.errorType !== 'UNHANDLED_ERROR_EVENT';
     const mayRetry = isResolvable && mayOnInstances(console, 'UPDATE', incident.processDefinitionId);
     const isOld = isOwn && latest?.version > run.processDefinitionVersion;
-    const mayMove = mayRetry && isOld && !isOutcomeUnknown(incident) && allows(console, 'MODIFY');
+    const mayMove = mayRetry && isOld && !isOutcomeUnknown(incident) && mayMoveRuns(console, run.processDefinitionId);
     const resolve = () => resolveIncident(console, incident);
     const move = () => askToRetry(console, run, latest, step);
     return h(
@@ -92,6 +94,7 @@ function ending({ run, trace }) {
 
 function actions(console, run) {
     const mayCancel = !run.endDate && !run.parentProcessInstanceKey && allows(console, 'CANCEL');
+    const mayRepeat = !run.parentProcessInstanceKey && ['CREATE', 'UPDATE'].every(verb => allows(console, verb));
     const termination = `/thalweg/v1/process-instances/${run.processInstanceKey}/termination`;
     const cancellation = {
         title: t('runs.cancel'),
@@ -104,7 +107,17 @@ function actions(console, run) {
     return [
         h('a', { class: 'button', href: linkTo('instance', run.processInstanceKey) }, t('runs.diagram')),
         mayCancel && formButton(console, cancellation),
-        allows(console, 'CREATE') && button(t('runs.again'), () => askToRun(console, run, { run, mayCancel })),
+        mayRepeat && button(t('runs.again'), () => askToRun(console, run, { run, mayCancel })),
+    ];
+}
+
+/** The run that this one repeats, and who has changed the inputs since the request. */
+function origin({ items }) {
+    const key = items.find(change => change.kind === 'AGAIN')?.details.processInstanceKey;
+    const names = [...new Set(items.flatMap(change => change.details?.editors ?? []).map(editor => editor.name))];
+    return [
+        names.length > 0 && t('runs.edited-by', { names: names.join(', ') }),
+        key && link(t('runs.again-of', { key }), linkTo('run', key)),
     ];
 }
 
@@ -115,6 +128,7 @@ function head(console, run) {
     const details = [
         moment(run.startDate, console.now),
         run.startedBy && t('requests.by', { name: run.startedBy }),
+        ...origin(console.data.changes),
         (run.endDate || !run.hasIncident) && duration(lengthOf(run, console.now)),
         `${t('column.version')} ${run.processDefinitionVersion}`,
         schedule && link(`${t('runs.schedule')} ${schedule}`, linkToItem('schedules', schedule, tenantId)),

@@ -54,6 +54,16 @@ export const runTexts = {
     'runs.start-title': ['Run {name}', '{name} starten'],
     'runs.start-version': ['This runs the latest version, {version}.', 'Das startet die neueste Version, {version}.'],
     'runs.started': ['The run has started.', 'Der Lauf hat begonnen.'],
+    'runs.again-hint': [
+        'The new run keeps its requester. If you change inputs, you are excluded from approvals like the requester.',
+        'Der neue Lauf behält seinen Antragsteller. Wer Eingaben ändert, ist wie dieser von Freigaben ausgeschlossen.',
+    ],
+    'runs.again-replaces': [
+        'This run is cancelled, and the new one takes its place in the schedule.',
+        'Dieser Lauf wird abgebrochen, und der neue übernimmt seinen Platz im Zeitplan.',
+    ],
+    'runs.again-of': ['Repeats run {key}', 'Wiederholt Lauf {key}'],
+    'runs.edited-by': ['Inputs changed by {names}', 'Eingaben geändert von {names}'],
     'runs.again': ['Run again', 'Erneut starten'],
     'runs.cancel': ['Cancel run', 'Lauf abbrechen'],
     'runs.cancel-old': [

@@ -55,6 +55,7 @@ export const changeTexts = {
     'changed.MIGRATION': ['Migrated', 'Migriert'],
     'changed.VARIABLES': ['Variables set', 'Variablen gesetzt'],
     'changed.REPEAT': ['Repeated', 'Wiederholt'],
+    'changed.AGAIN': ['Run again', 'Erneut gestartet'],
     'changed.RETRY': ['Retried', 'Wiederholt'],
     'changed.REWIND': ['Rewound', 'Zurückgesetzt'],
     'changed.ABORT': ['Region aborted', 'Region abgebrochen'],
