@@ -265,7 +265,7 @@ class RabbitMQ(Case):
         got, body = RABBIT.take(self.name)
         self.assertEqual((body, got.delivery_mode, got.correlation_id, got.headers), (b"\xff\0", 2, "7", {"rate": 0.25}))
         self.assertEqual(got.message_id, result["messageId"])
-        self.assertRegex(got.message_id, r"^\d+/\d+$")
+        self.assertRegex(got.message_id, r"^\d+/\d+-[0-9a-f]{10}$")
 
     def test_the_example(self):
         for name in ("orders", "order-results"):

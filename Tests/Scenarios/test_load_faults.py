@@ -115,7 +115,7 @@ class FaultTests(RunnerCase):
         for database in self.servers:
             # With a free slot, its open request would be given the job again.
             zombie = self.start_runner("--parallel", "1")
-            job, obstacle = self.blocked_load(database, "frozen", retries=1)
+            job, obstacle = self.blocked_load(database, "frozen", retries=2)
             freeze(zombie)
             obstacle.close()
             # Its transaction is open and holds locks, and by its own clock it still has the lease.

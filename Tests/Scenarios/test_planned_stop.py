@@ -1,46 +1,17 @@
 """A runner that is stopped or restarted finishes the jobs that must not be repeated."""
 
-import http.server
 import json
 import signal
 import subprocess
-import threading
 import unittest
 
+from effects import Bank
 from harness import TIMEOUT_SECONDS, start_thalweg, wait_for
-
-
-class Bank(http.server.ThreadingHTTPServer):
-    """Notes each request, and responds once `is_open` is set."""
-
-    def __init__(self):
-        self.seen, self.is_open = [], threading.Event()
-        super().__init__(("127.0.0.1", 0), Counter)
-
-    def handle_error(self, *_):
-        pass
-
-
-class Counter(http.server.BaseHTTPRequestHandler):
-    def do_GET(self):
-        self.rfile.read(int(self.headers.get("Content-Length", 0)))
-        self.server.seen.append(self.command)
-        self.server.is_open.wait()
-        self.send_response(204)
-        self.end_headers()
-
-    do_POST = do_GET
-
-    def log_message(self, *_):
-        pass
 
 
 class PlannedStop(unittest.TestCase):
     def setUp(self):
-        self.bank = Bank()
-        threading.Thread(target=self.bank.serve_forever, daemon=True).start()
-        for cleanup in (self.bank.server_close, self.bank.shutdown, self.bank.is_open.set):
-            self.addCleanup(cleanup)
+        self.bank = Bank(self.addCleanup)
 
     def spawn(self, *arguments):
         """Returns the process, and a function that waits for a text in its output."""
@@ -57,15 +28,15 @@ class PlannedStop(unittest.TestCase):
         return self.spawn("runner", "--allow-host", "127.0.0.1", "--grace", "0s")
 
     def request(self, method):
-        step = {"id": "call", "http": {"url": f"http://127.0.0.1:{self.bank.server_port}/", "method": method}}
+        step = {"id": "call", "http": {"url": f"{self.bank.url}/{method}", "method": method}}
         run = self.thalweg.run_bundle(json.dumps({"name": method.lower(), "steps": [step]}), "--detach")
-        wait_for("the request", lambda: method in self.bank.seen)
+        wait_for("the request", lambda: self.bank.keys(f"/{method}"))
         return run["processInstanceKey"]
 
     def expect_one_payment(self, key):
         search = self.thalweg.api.search
         wait_for("its end", lambda: search("/v2/process-instances", processInstanceKey=key, state="COMPLETED"))
-        self.assertEqual(self.bank.seen.count("POST"), 1)
+        self.assertEqual(len(self.bank.keys("/POST")), 1)
 
     def restart_during_payment(self):
         key = self.request("POST")

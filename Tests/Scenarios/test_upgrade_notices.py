@@ -42,6 +42,7 @@ EXPECTED = [
     ("connection-utc", "remote", []),
     ("job-strict", "drawn", ["find"]),
     ("move-refused", "nightly", ["line 7"]),
+    ("outcome-unknown", "nightly", ["export", "plain"]),
     ("query-whole", "drawn", ["find"]),
     ("query-zone", "zoned", []),
     ("schedule-variables", "yearly", ["region"]),

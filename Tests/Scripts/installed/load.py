@@ -9,6 +9,50 @@ from harness import wait_for
 
 STEP = '  - sql: {connection: erp, statement: "insert into load_step values (:run, %d)", parameters: {run: =run}}\n'
 BUNDLE = "name: load\ninputs: {run: number}\nsteps:\n" + STEP % 1 + STEP % 2
+LONG_JOB = """name: long
+steps:
+  - {id: wait, sql: {connection: erp, statement: "do $$ begin perform nextval('long_job'), pg_advisory_xact_lock(7); end $$"}}
+"""
+# Longer than a stopping runner lets a harmless job go on.
+BEYOND_GRACE_SECONDS = 11
+
+
+class LongJob:
+    """A statement without `retry` that outlasts its runner's grace. A sequence counts how often it begins."""
+
+    def __init__(self, tenant):
+        self.tenant, self.obstacle, self.is_over = tenant, tenant.erp.session(), threading.Event()
+        self.thread = threading.Thread(target=self.release)
+
+    def __enter__(self):
+        self.obstacle.sql("create sequence long_job; select pg_advisory_lock(7)")
+        self.tenant.api.deploy({"long.bundle.yaml": LONG_JOB}, self.tenant.name)
+        self.run = self.tenant.start("long")
+        wait_for("the long job", self.beginnings)
+        self.thread.start()
+        return self
+
+    def __exit__(self, *_):
+        self.is_over.set()
+        self.thread.join()
+
+    def beginnings(self):
+        return int(self.tenant.erp.value("select last_value * is_called::int from long_job"))
+
+    def is_awaited(self):
+        """Its node may be restarting."""
+        with suppress(OSError, http.client.HTTPException):
+            return "long/wait" in str(self.tenant.site.api.send("POST", "/thalweg/v1/runners/search", {})[1])
+
+    def release(self):
+        while not self.is_over.wait(0.5) and not self.is_awaited():
+            pass
+        self.is_over.wait(BEYOND_GRACE_SECONDS)
+        self.obstacle.close()
+
+    def check(self, test):
+        wait_for("the long job's end", lambda: self.tenant.find("process-instances", self.run, state="COMPLETED"))
+        test.assertEqual(self.beginnings(), 1)
 
 
 class Load:

@@ -11,7 +11,7 @@ from pathlib import Path
 
 import examples
 from harness import LONG, wait_for
-from load import Load
+from load import Load, LongJob
 from network import HERE, Machines, enter_network
 from reference import GUIDES, Reference, previous_package
 
@@ -82,7 +82,9 @@ class Trial(unittest.TestCase):
             site.upgrade()
             wait_for("the feature level", site.api.as_user(site.token).has_newest_level)
             site.shell(2, "echo '# changed' | tee --append /etc/thalweg/{thalweg,runner}.env")
-            restart = json.loads(site.shell(1, "thalweg cluster restart --json"))
+            with LongJob(site.tenants[0]) as long_job:
+                restart = json.loads(site.shell(1, "thalweg cluster restart --json"))
+        long_job.check(self)
         load.check(self)
         self.assertEqual(len(restart["restarted"]), 6)
         self.assertRegex("\n".join(note for note in restart["notes"] if "daemon-reload" in note), r"^.* node 2 .* thalweg\n.*machine2.* thalweg-runner$")

@@ -22,6 +22,7 @@ import Tiers
                     [ $1 != 250 ] || { echo > halfway; until [ -e go ]; do sleep 0.05; done; }
                   arguments: [=item.number, =item.amount]
                   directory: =target
+                retry: 3
             collect: item.amount
           - file: {action: write, path: "${{ target }}/${{ trigger.name }}.done", content: =sum(booked)}
             if: count(booked) > 0

@@ -84,6 +84,19 @@ enum ProcessChanges {
 
     private static let jobs = [
         StepChange(
+            "outcome-unknown",
+            "If its runner is lost, a step that may have had its effect gets an incident instead of running again.",
+            remedy: "Add 'retry' where repeating the step is safe."
+        ) { step in
+            guard !step.isDrawn, !step.has("retry") else { return false }
+            let sends = ["body", "bodyFile", "form", "multipart"].contains { step.has("http.\($0)") }
+            let writes = step.has("sql") && !step.has("sql.query") && step["sql.once"] != .bool(true)
+            return step.has("shell") || step.has("mail") || step.has("transform.to.url") || writes || sends
+                || step["transform.to.atomic"] == .bool(false)
+                || !["", "GET", "HEAD", "OPTIONS"].contains(step.text("http.method").uppercased())
+                || step.value.objectValue?.keys.contains { $0.contains(".") } == true
+        },
+        StepChange(
             "message-buffered",
             "A 'message' step's message waits for an hour, so an instance that starts later can take it.",
             remedy: "Set 'timeToLive: 0s' if only waiting instances are to get it."
