@@ -88,9 +88,10 @@ class Case(unittest.TestCase):
     def setUp(self):
         self.name = f"{type(self).__name__}-{self._testMethodName[5:30]}"
 
-    def save(self, broker, settings, process="note", connection=None, runner=None, **definition):
+    def save(self, broker, settings, process="note", connection=None, runner=None, filter=None, **definition):
         plugin = {"trigger": f"{broker.name}.messages", "connection": connection or broker.name, "with": settings}
         plugin |= {"runner": runner} if runner else {}
+        plugin |= {"filter": filter} if filter else {}
         path = f"{OWN}/schedules/{self.name}"
         change(self.thalweg.api.send, "PUT", path, {"processDefinitionId": process, "plugin": plugin, **definition})
         if self.thalweg is Case.thalweg:

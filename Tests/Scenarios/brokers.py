@@ -49,7 +49,7 @@ class Kafka:
         self.settings = {"servers": self.mock("cluster_bootstraps").decode(), "tls": "false"}
         self.secrets = {}
         self.properties = {"bootstrap.servers": self.settings["servers"], "log_level": 0}
-        self.producer = kafka.Producer(self.properties | {"batch.num.messages": 200})
+        self.producer = kafka.Producer(self.properties | {"batch.num.messages": 200, "message.max.bytes": 4 << 20})
         add_cleanup(delattr, self, "producer")
 
     def mock(self, function, *arguments):

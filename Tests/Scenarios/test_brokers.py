@@ -3,6 +3,7 @@
 import base64
 import json
 import random
+import shutil
 import struct
 import subprocess
 import unittest
@@ -38,6 +39,10 @@ class AllBrokers(Case):
                 self.assertCountEqual(map(base64.b64decode, kept), bad)
                 for reason in ("not UTF-8 at byte 0", "repeats the key 'a'", "half of a surrogate pair"):
                     self.assertIn(reason, " ".join(letter["failure"] for letter in self.letters(len(bad))))
+                self.save(broker, broker.create(self.name) | {"format": "text"})
+                self.post("dead-letters/replay")
+                texts = [body.decode() for body in bad if body.isascii()]
+                self.assertCountEqual(self.bodies(1 + len(texts))[1:], texts)
 
     def test_each_damaged_message_is_a_run_or_a_dead_letter(self):
         generator = random.Random(SEED)
@@ -136,6 +141,23 @@ class Kafka(Case):
         KAFKA.send("other", ["ON\r\n".encode("utf-8-sig")], partition=1)
         self.assertEqual(self.bodies(3), [None, "", "ON\r\n"])
 
+    def test_several_topics_of_which_one_appears_later_and_a_filter(self):
+        later = f"{self.name}-later"
+        KAFKA.create(self.name, 1)
+        KAFKA.create(later, 1)
+        KAFKA.send(self.name, [b"9"], timestamp=1500)
+        KAFKA.send(later, numbered([1, 2, 3]))
+        KAFKA.mock("topic_set_error", later.encode(), kafka.KafkaError.UNKNOWN_TOPIC_OR_PART)
+        self.save(KAFKA, {"topic": [self.name, later]}, filter="=body != 2")
+        self.wait_for_reason(f"no topic '{later}' yet")
+        KAFKA.send(self.name, numbered([0]))
+        self.assertEqual(self.bodies(1), [0])
+        KAFKA.mock("topic_set_error", later.encode(), 0)
+        self.assertEqual(self.bodies(3), [0, 1, 3])
+        self.wait_for_reason("filtered out: 1")
+        self.seek(f"{later}:0=2")
+        self.assertEqual(self.bodies(4), [0, 1, 3, 3])
+
     def test_the_group_only_says_where_to_begin(self):
         settings = KAFKA.create(self.name, 1) | {"group": "team"}
         KAFKA.send(self.name, numbered(range(4)))
@@ -207,16 +229,16 @@ class Kafka(Case):
 class RabbitMQ(Case):
     def test_ids_and_a_queue_that_is_created_anew(self):
         self.watch(RABBIT)
-        RABBIT.send(self.name, [b"{", b"1", b"1"], message_id="same")
+        RABBIT.send(self.name, [b"{", b"1", b"1", b"0", b"1"], message_id="same")
         RABBIT.send(self.name, [b"2", b"2"])
-        self.assertEqual(self.bodies(3), [1, 2, 2])
-        self.wait_for_reason("repeated id: 1")
+        self.assertCountEqual(self.bodies(5), [1, 0, 1, 2, 2])
+        self.wait_for_reason("duplicates: 1")
         self.assertEqual(self.post("seek", to="earliest")[0], 409)
         with RABBIT.channel() as channel:
             channel.queue_delete(self.name)
             channel.queue_declare(self.name)
         RABBIT.send(self.name, [b"3"])
-        self.assertEqual(self.bodies(4), [1, 2, 2, 3])
+        self.assertEqual(self.bodies(6)[5:], [3])
 
     def test_it_takes_only_what_has_room(self):
         # This queue drops a message that comes back even once.
@@ -245,6 +267,21 @@ class RabbitMQ(Case):
         name = event["bodyPath"].removeprefix("object://events/").split("?")[0].replace("/", "%2F")
         self.assertEqual(self.thalweg.api.call("GET", f"{OWN}/objects/events/{name}"), body)
         self.assertIn("'headers' cannot be read", self.letters(1)[0]["failure"])
+
+    def test_a_backlog_of_large_messages_stays_within_the_memory(self):
+        self.thalweg = server(self.addCleanup, [RABBIT])
+        folder = temporary_folder(self.addCleanup)
+        self.thalweg.cli("plugins", "pack", "rabbitmq", "--output", folder / "packed.zip")
+        shutil.unpack_archive(folder / "packed.zip", folder / "small")
+        manifest = json.loads((folder / "small/plugin.json").read_text())
+        manifest["limits"]["memoryMegabytes"] = 128
+        (folder / "small/plugin.json").write_text(json.dumps(manifest | {"version": "9.0.0"}))
+        self.thalweg.cli("plugins", "install", folder / "small")
+        self.thalweg.cli("plugins", "enable", "rabbitmq", "--yes")
+        settings = RABBIT.create(self.name) | {"format": "binary"}
+        RABBIT.send(self.name, [bytes(4 << 20)] * 40)
+        self.save(RABBIT, settings)
+        self.assertEqual([(event["size"], event["redelivered"]) for event in self.events(40)], [(4 << 20, False)] * 40)
 
     def test_a_message_reaches_a_waiting_instance(self):
         api = self.thalweg.api
@@ -387,6 +424,51 @@ class Faults(Case):
         send()
         check()
         self.assertEqual(cluster.api.search(f"{OWN}/schedule-dead-letters"), [])
+
+    def test_a_message_that_cannot_be_stored_waits_and_costs_no_other(self):
+        self.thalweg = node = start_thalweg(self.addCleanup, runner=False, options=["--auth"])
+        api = node.api
+        api.call("POST", "/v2/setup/user", {"username": "ada", "password": "a long password"})
+        api.authorization = "Basic " + base64.b64encode(b"ada:a long password").decode()
+        node.environment["THALWEG_TOKEN"] = api.call("POST", f"{OWN}/tokens", {"name": "test"})["token"]
+        api.authorization = "Bearer " + node.environment["THALWEG_TOKEN"]
+        api.call("POST", "/v2/users", {"username": "runner"})
+        api.call("PUT", "/v2/roles/worker/users/runner")
+        grant = {"ownerType": "USER", "ownerId": "runner", "resourceId": "*"}
+        api.call("POST", "/v2/authorizations", grant | {"resourceType": "SECRET", "permissionTypes": ["REVEAL"]})
+        install(node, KAFKA, RABBIT, MQTT)
+        node.cli("deploy", PROJECT / "docs/examples/one-task.bpmn")
+        command = [node.binary, "runner", "--url", api.url, "--allow-host", "127.0.0.1"]
+        command += [f"--allow-plugin-network={name}" for name in NAMES]
+        token = api.call("POST", f"{OWN}/tokens", {"username": "runner"})["token"]
+        runner = subprocess.Popen(command, env=node.environment | {"THALWEG_TOKEN": token}, stderr=subprocess.DEVNULL)
+        self.addCleanup(runner.wait)
+        self.addCleanup(runner.terminate)
+
+        bodies = [b"1", b"7" * 3_100_000, b"2"]
+        # This queue drops a message that comes back even once.
+        RABBIT.create("unstored-rabbitmq", {"x-queue-type": "quorum", "x-delivery-limit": 0})
+        RABBIT.send("unstored-rabbitmq", bodies)
+        settings = {RABBIT: {"queue": "unstored-rabbitmq"}, KAFKA: KAFKA.create("unstored-kafka"), MQTT: {"topic": "unstored"}}
+        for broker, own in settings.items():
+            self.name = f"unstored-{broker.name}"
+            self.save(broker, own | {"format": "text"}, process="one-task", overlap="allow")
+        KAFKA.send("unstored-kafka", bodies, partition=0)
+        MQTT.wait_for_subscription("unstored")
+        MQTT.send("unstored", bodies)
+        for broker in settings:
+            self.name = f"unstored-{broker.name}"
+            self.assertIn("3100000 bytes cannot be stored", self.letters(1)[0]["failure"])
+            if broker is KAFKA:
+                KAFKA.send(self.name, [b"3"], partition=1)
+            self.assertEqual(self.bodies(2), ["1", "3" if broker is KAFKA else "2"])
+
+        api.call("POST", "/v2/authorizations", grant | {"resourceType": "DOCUMENT", "permissionTypes": ["CREATE"]})
+        for broker in settings:
+            self.name = f"unstored-{broker.name}"
+            expected = [1, 1, 3_100_000] + [1] * (broker is KAFKA)
+            self.assertEqual([event["size"] for event in self.events(len(expected))], expected)
+            self.assertEqual(len(self.letters(1)), 1)
 
     def test_a_restored_copy_takes_nothing_until_its_hold_is_lifted(self):
         backups = temporary_folder(self.addCleanup)

@@ -228,6 +228,25 @@ class OneNode(WithRunners):
         self.insert(1)
         self.expect(1)
 
+    def test_two_clusters_with_one_name_each_get_all_changes(self):
+        self.runner()
+        wait_for("the watcher", lambda: "ACTIVE" in self.thalweg.cli("schedules").stdout)
+        first, second = self.thalweg, start_thalweg(self.addCleanup, runner=False)
+        second.api.deploy({"note.bundle.yaml": BUNDLE})
+        second.set_connection(self.name, "sqlite", {"path": str(self.file)})
+        # This change waits for the first cluster, which the second may have replaced.
+        first.cli("schedules", "pause", self.name)
+        wait_for("the pause", lambda: "PAUSED" in first.cli("schedules").stdout)
+        self.insert(1)
+        self.thalweg = second
+        self.define("item")
+        self.runner(folder=first.files)
+        self.expect(1)
+        first.cli("schedules", "resume", self.name)
+        self.insert(*range(2, 21))
+        for self.thalweg in (second, first):
+            self.expect(20)
+
     def test_a_failure_is_shown_until_it_is_mended(self):
         self.define("missing")
         self.runner(folder=temporary_folder(self.addCleanup), lease="1h")

@@ -226,7 +226,12 @@ final class HeldWatch: WatchChannel {
             } catch let failure as ClientFailure {
                 if failure.status == 409 { self.attempt.stop() }
                 guard ReportPolicy.isPassing(failure) else { throw JobFailure("REFUSED", failure.message) }
-                guard Attempt.now < end else { throw JobFailure("UNAVAILABLE", failure.message) }
+                // At a quota, giving up would return the events to their broker, which counts that as an attempt.
+                let waitsForQuota = failure.status == 429 && fields["events"]?.arrayValue?.isEmpty == false
+                if Attempt.now >= end {
+                    guard waitsForQuota else { throw JobFailure("UNAVAILABLE", failure.message) }
+                    self.show(note: "its events wait: \(failure.message)")
+                }
                 try await Task.sleep(for: .milliseconds(250))
             }
         }

@@ -29,8 +29,38 @@ extension UpgradeTopic {
             found.append((untakenMessages, ""))
         }
         if definition.member("event")?.member("filter") != nil { found.append((failedFilter, "")) }
-        return found
+        return found + findings(ofSource: definition)
     }
+
+    private static func findings(ofSource definition: JSONValue) -> [Finding] {
+        let plugin = definition.member("plugin")
+        let trigger = plugin?.text("trigger") ?? ""
+        let isBroker = ["kafka.messages", "mqtt.messages", "rabbitmq.messages"].contains(trigger)
+        let hasSendersIDs =
+            trigger == "rabbitmq.messages" && plugin?.member("with")?.member("idFrom") == nil
+            || definition.member("webhook") != nil || definition.member("message") != nil
+        let isOrdered = (isBroker || definition.member("database") != nil) && definition.member("overlap") == nil
+        let changes = [(isBroker, brokerPlugins), (hasSendersIDs, reusedIDs), (isOrdered, messageOrder)]
+        return changes.filter(\.0).map { ($0.1, "") }
+    }
+
+    private static let brokerPlugins = DefaultChange(
+        "broker-plugins",
+        "The installed plug-in of a broker stays as it is, without this release's fixes.",
+        remedy: "After the upgrade, run 'thalweg plugins install' and 'enable' for it again."
+    )
+
+    private static let reusedIDs = DefaultChange(
+        "trigger-reused-id",
+        "A message or webhook with a known id starts a run if its content differs.",
+        remedy: "If retries differ, set 'idFrom: properties.messageId', or for a webhook 'deduplicateBy: id'."
+    )
+
+    private static let messageOrder = DefaultChange(
+        "trigger-message-order",
+        "The runs of one message key, MQTT topic or watched table wait for each other, also at an incident.",
+        remedy: "Set 'overlap: allow' if their order does not matter."
+    )
 
     private static let unknownVariables = DefaultChange(
         "schedule-variables",

@@ -4,21 +4,28 @@ import base64
 import hashlib
 import json
 import math
+import os
 import re
+import tempfile
 import threading
+import time
 import uuid
+import weakref
 from collections import Counter
 from collections.abc import Callable, Iterable, Sequence
 from concurrent.futures import Future, wait
 from dataclasses import dataclass
 from decimal import Decimal
-from typing import TypeVar
+from pathlib import Path
+from typing import Any, TypeVar
 
 from thalweg_plugin import Failure, Job, Json, Row, Trigger, dumps
 
 BATCH_COUNT = 100
 BATCH_BYTES = 4 << 20
 KEY_HEADER = "idempotency-key"
+RETRY_SECONDS = 10
+_SPOOLED_BYTES = 64 << 10
 # An event may have 2,944 KiB, and 50 levels.
 _INLINE_BYTES = 2900 << 10
 _DEPTH = 45
@@ -28,9 +35,26 @@ _SURROGATE = re.compile(r"[\ud800-\udfff]")
 _Value = TypeVar("_Value")
 
 
-@dataclass
+class Spooled:
+    """A body on disk. Brokers limit the number of messages that they send ahead, but not their bytes."""
+
+    def __init__(self, data: bytes) -> None:
+        descriptor, self._path = tempfile.mkstemp(prefix="message-")
+        weakref.finalize(self, os.unlink, self._path)
+        with open(descriptor, "wb") as file:
+            file.write(data)
+
+    def read(self) -> bytes:
+        return Path(self._path).read_bytes()
+
+
+def spooled(body: bytes) -> bytes | Spooled:
+    return Spooled(body) if len(body) > _SPOOLED_BYTES else body
+
+
+@dataclass(eq=False)
 class Message:
-    body: bytes | None
+    body: bytes | Spooled | None
     fields: Row
     """The other members of the variable `trigger`. They may contain bytes."""
     id: str | None = None
@@ -39,6 +63,13 @@ class Message:
     position: Row | None = None
     """What it changes in the cursor, if the cursor prevents its repetition."""
     failure: str | None = None
+    receipt: Any = None
+    """What acknowledges it."""
+    partition: tuple[str, int] | None = None
+    """If it has to wait, so do the later messages of this partition."""
+
+    def content(self) -> bytes | None:
+        return self.body.read() if isinstance(self.body, Spooled) else self.body
 
 
 def _base64(data: bytes) -> str:
@@ -95,10 +126,31 @@ class Feed:
         self._keep_alive = keep_alive
         self._format: str = trigger.settings["format"]
         self._duplicates = 0
+        self._waiting: list[Message] = []
+        self._reported: set[str] = set()
+        self._retry_at = 0.0
+        self.held: list[Message] = []
+        """What `settle` could not commit. It stays unacknowledged, since each return would cost a delivery attempt."""
 
-    def commit(self, messages: Sequence[Message]) -> None:
-        """Afterwards each has a run or a dead letter, and may be acknowledged."""
+    def commit(self, messages: Sequence[Message]) -> list[Message]:
+        """Returns those that have to wait, because a body cannot be stored. The others may be acknowledged."""
+        self._waiting = []
         self._patiently(lambda: self._send(messages))
+        return self._waiting
+
+    @property
+    def is_retry_due(self) -> bool:
+        return bool(self.held) and time.monotonic() >= self._retry_at
+
+    def settle(self, messages: Sequence[Message]) -> list[Message]:
+        """Commits them, and now and then the held ones. Returns those that may be acknowledged."""
+        is_retry = self.is_retry_due or not self.held
+        tried = [*(self.held if is_retry else []), *messages]
+        waiting = self.commit(tried) if tried else []
+        self.held = waiting if is_retry else self.held + waiting
+        if is_retry:
+            self._retry_at = time.monotonic() + RETRY_SECONDS
+        return [message for message in tried if message not in waiting]
 
     def room(self) -> int:
         """How many messages can be committed without waiting."""
@@ -106,12 +158,14 @@ class Feed:
 
     def report_loss(self, text: str) -> None:
         """Leaves a dead letter without a message, whose alarm lasts until somebody discards it."""
-        self._patiently(lambda: self._emit([{"id": f"loss-{uuid.uuid4()}", "failure": text, "position": {}}]))
+        event = {"id": f"loss-{uuid.uuid4()}", "failure": text, "position": {}}
+        self._patiently(lambda: self._trigger.request("emitAll", events=[event]))
 
     def show(self, lag: int | None = None, warning: str | None = None) -> None:
         notes = [
             None if lag is None else f"lag: {lag}",
-            f"skipped for a repeated id: {self._duplicates}" if self._duplicates else None,
+            f"skipped as duplicates: {self._duplicates}" if self._duplicates else None,
+            f"cannot be stored: {len(self.held)}" if self.held else None,
             warning,
         ]
         self._trigger.note("; ".join(filter(None, notes)))
@@ -131,22 +185,63 @@ class Feed:
         return result.result()
 
     def _send(self, messages: Sequence[Message]) -> None:
-        events = [self._event(message) for message in messages]
-        created = self._emit(events)
+        batch: list[tuple[Message, Row]] = []
+        size = 0
+        for message in messages:
+            try:
+                event = {} if self._is_behind(message) else self._event(message)
+            except Failure as failure:
+                # The earlier messages of its partition must not wait for it.
+                self._emit(batch)
+                batch, size = [], 0
+                self._postpone(message, failure)
+                continue
+            batch.append((message, event))
+            size += event.get("trigger", {}).get("size") or 0
+            if size >= BATCH_BYTES:
+                self._emit(batch)
+                batch, size = [], 0
+        self._emit(batch)
+
+    def _is_behind(self, message: Message) -> bool:
+        return message.partition is not None and any(one.partition == message.partition for one in self._waiting)
+
+    def _emit(self, given: list[tuple[Message, Row]]) -> None:
+        batch = [(message, event) for message, event in given if not self._is_behind(message)]
+        self._waiting += [message for message, _ in given if self._is_behind(message)]
+        if not batch:
+            return
+        events = [event for _, event in batch]
+        try:
+            created = int(self._trigger.request("emitAll", events=events)["created"])
+        except Failure as failure:
+            # After these, none of the batch has been delivered.
+            if failure.code not in ("TOO_LARGE", "NOT_STORED"):
+                raise
+            if len(batch) == 1:
+                self._postpone(batch[0][0], failure)
+            else:
+                self._emit(batch[: len(batch) // 2])
+                self._emit(batch[len(batch) // 2 :])
+            return
         if any("position" not in event for event in events):
             self._duplicates += len(events) - created
 
-    def _emit(self, events: list[Row]) -> int:
-        try:
-            return int(self._trigger.request("emitAll", events=events)["created"])
-        except Failure as failure:
-            if failure.code != "TOO_LARGE" or len(events) == 1:
-                raise
-        half = len(events) // 2
-        return self._emit(events[:half]) + self._emit(events[half:])
+    def _postpone(self, message: Message, failure: Failure) -> None:
+        """The dead letter is only there for its alarm. The cluster remembers its id, so a restart adds no other."""
+        self._waiting.append(message)
+        body = message.content() or b""
+        name = f"unstored-{hashlib.sha256(body).hexdigest()[:16]}"
+        if name not in self._reported:
+            text = (
+                f"A message of {len(body)} bytes cannot be stored, so it stays with the broker and is tried again. "
+                f"Fix the cause, then discard this dead letter: {failure}"
+            )
+            self._trigger.request("emitAll", events=[{"id": name, "failure": text}])
+            self._reported.add(name)
 
     def _event(self, message: Message) -> Row:
-        body = message.body
+        body = message.content()
         failure = message.failure
         data: Row = {"body": None, "size": None if body is None else len(body)}
         for name, value in message.fields.items():

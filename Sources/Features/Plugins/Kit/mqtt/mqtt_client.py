@@ -7,7 +7,7 @@ import time
 from typing import Any
 
 from broker_access import CONFIRM_SECONDS, CONNECT_SECONDS, first_reachable, library, tls_context, unconfirmed
-from broker_messages import BATCH_COUNT
+from broker_messages import BATCH_COUNT, spooled
 from thalweg_plugin import Connection, Failure
 
 paho = library("paho.mqtt.client", "python3-paho-mqtt")
@@ -89,10 +89,14 @@ class Session:
             self._client.tls_set_context(context)
         if "user" in connection.settings:
             self._client.username_pw_set(connection.settings["user"], connection.secrets.get("password"))
-        self._client.on_message = lambda _client, _data, message: self.inbox.append(message)
+        self._client.on_message = self._on_message
         for callback in ("on_connect", "on_subscribe", "on_unsubscribe", "on_publish"):
             setattr(self._client, callback, lambda _client, _data, *response: self._responses.append(response))
         self.was_known = first_reachable(connection, self._connect)
+
+    def _on_message(self, _client: Any, _data: Any, message: Any) -> None:
+        message.payload = spooled(message.payload)
+        self.inbox.append(message)
 
     def _connect(self, host: str, port: int) -> bool:
         self._client.connect(host, port, _KEEPALIVE_SECONDS, **self._options)

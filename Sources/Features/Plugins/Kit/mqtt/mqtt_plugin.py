@@ -7,7 +7,7 @@ from itertools import combinations, zip_longest
 from typing import Any
 
 from broker_access import Pool
-from broker_messages import BATCH_BYTES, BATCH_COUNT, CONTENT_TYPES, Feed, Message, body_of, grouped, text_headers
+from broker_messages import BATCH_COUNT, CONTENT_TYPES, Feed, Message, body_of, grouped, text_headers
 from mqtt_client import Session, new_client_id
 from thalweg_plugin import Call, Failure, Job, Plugin, Row, Trigger
 
@@ -26,17 +26,16 @@ def _message(received: Any) -> Message:
         "headers": grouped(getattr(properties, "UserProperty", [])),
         "properties": {name: getattr(properties, own) for name, own in _PROPERTIES.items() if hasattr(properties, own)},
     }
-    return Message(received.payload, fields, scope=f"{received.topic}#", failure=getattr(properties, "failure", None))
+    failure = getattr(properties, "failure", None)
+    return Message(received.payload, fields, scope=f"{received.topic}#", failure=failure, receipt=received)
 
 
 def _next_batch(session: Session) -> list[Any]:
     """What has arrived, after a short wait for the first message."""
-    size = 0
-    while (count := len(session.inbox)) < BATCH_COUNT and size < BATCH_BYTES:
+    while (count := len(session.inbox)) < BATCH_COUNT:
         session.pump(0 if count else 0.5)
         if len(session.inbox) == count:
             break
-        size += len(session.inbox[-1].payload)
     batch = session.inbox
     session.inbox = []
     return batch
@@ -107,10 +106,11 @@ def messages(trigger: Trigger) -> None:
         next_report = 0.0
         while True:
             batch = _next_batch(session)
-            if wanted := [_message(one) for one in batch if settings["retained"] or not one.retain]:
-                feed.commit(wanted)
-            for one in batch:
-                session.acknowledge(one)
+            earlier = [message.receipt for message in feed.held]
+            feed.settle([_message(one) for one in batch if settings["retained"] or not one.retain])
+            for one in earlier + batch:
+                if not any(one is message.receipt for message in feed.held):
+                    session.acknowledge(one)
             if time.monotonic() >= next_report:
                 next_report = time.monotonic() + 0.5
                 session.keep_alive()

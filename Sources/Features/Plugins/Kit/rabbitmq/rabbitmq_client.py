@@ -1,7 +1,7 @@
 """A connection to RabbitMQ with one channel, and the meaning of its errors."""
 
 import struct
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from contextlib import contextmanager, suppress
 from datetime import UTC, datetime
 from typing import Any
@@ -105,6 +105,17 @@ class Session:
         self._connection.process_data_events(seconds)
         if not self.channel.is_open:
             raise Failure("BROKER", "RabbitMQ has closed the channel. Its log has the reason.")
+
+    def receive(self, handle: Callable[[Any, Any, bytes], None]) -> None:
+        """Passes on each delivery as soon as it is read.
+
+        Pika would collect them in memory during any other request, and reject those that follow a cancellation.
+        """
+        self.channel._impl._on_deliver = lambda method, header, body: handle(method.method, header.properties, body)
+
+    def wake(self) -> None:
+        """Ends the current `pump` early."""
+        self._connection.call_later(0, lambda: None)
 
     def publish(self, exchange: str, routing_key: str, body: bytes, properties: Any) -> None:
         def give_up() -> None:

@@ -5,13 +5,15 @@ from contextlib import closing
 from typing import Any
 
 from broker_access import Pool
-from broker_messages import CONTENT_TYPES, Feed, Message, body_of, text_of
+from broker_messages import CONTENT_TYPES, Feed, Message, body_of, spooled, text_of
 from rabbitmq_client import Session, explained, pika
 from thalweg_plugin import Call, Failure, Job, Plugin, Row, Trigger
 
 plugin = Plugin(decimals=True)
 sessions = Pool(Session)
 _LAG_SECONDS = 3
+# With so many messages that cannot be stored, it takes no more.
+_HELD_LIMIT = 100
 _PROPERTIES = {
     "messageId": "message_id",
     "correlationId": "correlation_id",
@@ -39,56 +41,69 @@ class Consumer:
         self._channel = session.channel
         self._queue: str = trigger.settings["queue"]
         self._inbox: list[Message] = []
-        self._last_tag = 0
         self._next_report = 0.0
         host = trigger.connection.settings["virtualHost"]
         self._scope = f"{self._queue}/" if host == "/" else f"{host}/{self._queue}/"
         self._feed = Feed(trigger, self._pump)
         self._channel.add_on_cancel_callback(self._on_cancel)
+        session.receive(self._on_message)
 
     def run(self) -> None:
         pause = 0.0
         while True:
             self._pump(pause)
+            self._acknowledge(self._commit())
             if window := self._room():
                 self._consume(window)
             pause = 0 if window else min(1, 2 * pause + 0.02)
 
     def _room(self) -> int:
+        if len(self._feed.held) >= _HELD_LIMIT:
+            return 0
         return min(int(self._trigger.settings["prefetch"]), self._feed.room())
 
     def _consume(self, window: int) -> None:
-        """Returns when the window no longer suits the room."""
+        """Returns when the window no longer suits the room, or a held message has taken a place in it."""
+        held = len(self._feed.held)
         self._channel.basic_qos(prefetch_count=window)
-        consumer = self._channel.basic_consume(self._queue, self._on_message)
+        consumer = self._channel.basic_consume(self._queue, lambda *_: None)
         while True:
-            while not self._inbox:
+            while not self._inbox and not self._feed.is_retry_due:
                 self._pump(0.5)
-            self._gather(window, 0.002)
-            count, tag = self._commit()
-            if not window <= self._room() < 2 * window:
+            self._gather(window)
+            done = self._commit()
+            if len(self._feed.held) != held or not self._suits(window):
                 break
-            self._channel.basic_ack(tag, multiple=True)
-        # Pika would reject messages that are still on their way, and an acknowledgement would bring more.
-        self._gather(window - count, 0.1)
+            self._acknowledge(done)
+        # An acknowledgement would bring more.
         self._channel.basic_cancel(consumer)
-        self._channel.basic_ack(tag, multiple=True)
-        if self._inbox:
-            self._channel.basic_ack(self._commit()[1], multiple=True)
+        self._acknowledge(done)
 
-    def _gather(self, count: int, silence: float) -> None:
+    def _suits(self, window: int) -> bool:
+        try:
+            return window <= self._room() < 2 * window
+        except Failure:
+            # As at a quota. It fails again once no message is unacknowledged.
+            return False
+
+    def _gather(self, count: int) -> None:
         before = -1
         while before < len(self._inbox) < count:
             before = len(self._inbox)
-            self._pump(silence)
+            self._pump(0.002)
 
-    def _commit(self) -> tuple[int, int]:
-        """Returns the number of messages, and the tag that acknowledges them."""
+    def _commit(self) -> list[int]:
+        """Returns the tags to acknowledge."""
         batch = self._inbox
-        tag = self._last_tag
         self._inbox = []
-        self._feed.commit(batch)
-        return len(batch), tag
+        return [message.receipt for message in self._feed.settle(batch)]
+
+    def _acknowledge(self, tags: list[int]) -> None:
+        if self._feed.held:
+            for tag in tags:
+                self._channel.basic_ack(tag)
+        elif tags:
+            self._channel.basic_ack(max(tags), multiple=True)
 
     def _pump(self, seconds: float = 0) -> None:
         self._trigger.check_cancelled()
@@ -101,7 +116,7 @@ class Consumer:
     def _on_cancel(self, _: Any) -> None:
         raise Failure("BROKER", f"RabbitMQ has cancelled the consumer. Check that the queue '{self._queue}' exists.")
 
-    def _on_message(self, _: Any, delivery: Any, properties: Any, body: bytes) -> None:
+    def _on_message(self, delivery: Any, properties: Any, body: bytes) -> None:
         given = {name: getattr(properties, attribute) for name, attribute in _PROPERTIES.items()}
         fields = {
             "queue": self._queue,
@@ -112,11 +127,13 @@ class Consumer:
             "properties": {name: value for name, value in given.items() if value is not None},
         }
         identity = properties.message_id or None
-        message = Message(body, fields, identity.hex() if isinstance(identity, bytes) else identity, self._scope)
+        identity = identity.hex() if isinstance(identity, bytes) else identity
+        message = Message(spooled(body), fields, identity, self._scope, receipt=delivery.delivery_tag)
         if "x-stream-offset" in fields["headers"]:
             message.failure = "It comes from a stream, where the trigger misses messages. Use a classic or quorum queue."
+        if not self._inbox:
+            self._session.wake()
         self._inbox.append(message)
-        self._last_tag = delivery.delivery_tag
 
 
 @plugin.connection_test("broker")

@@ -243,6 +243,8 @@ class Trigger(Call):
         self.schedule_key: str = params.get("scheduleKey", "")
         self.tenant_id: str = params.get("tenantId", "")
         self.event_folder: str = params.get("eventFolder", "")
+        self.saved_at: int | None = params.get("savedAt")
+        """When the settings were saved, in milliseconds since 1970. A trigger without a cursor should begin there."""
         self.cursor: Json = params.get("cursor")
         """The position that was saved last, or None."""
 
