@@ -229,7 +229,9 @@ class SetupTests(unittest.TestCase):
         own = [(node.keys / "node.key").read_text().splitlines()[1] for node in nodes]
         authority = json.loads((nodes[0].keys / "keyring.json").read_text())["authorities"][0]["key"].splitlines()[1]
         stored = b"".join(path.read_bytes() for path in nodes[0].data.rglob("*") if path.is_file())
-        self.assertEqual([key for key in (secrets_key, authority, *own) if key.encode() in stored], [])
+        (backup_key,) = {(node.keys / "backup.key").read_text().strip() for node in nodes}
+        self.assertEqual(json.loads((nodes[0].home / "data.recovery-kit").read_text())["backupKeys"], [backup_key])
+        self.assertEqual([key for key in (secrets_key, backup_key, authority, *own) if key.encode() in stored], [])
         self.assertEqual(len(set(own)), 3)
         self.assertNotIn(own[0], (nodes[0].home / "data.recovery-kit").read_text())
         for path in (nodes[1].keys, nodes[1].keys / "keyring.json", nodes[0].home / "data.recovery-kit"):
@@ -257,6 +259,30 @@ class SetupTests(unittest.TestCase):
         first.cli("cluster", "recovery-kit", "kit")
         self.assertNotIn("kit", missing())
         self.assertEqual(len({(node.keys / "keyring.json").read_text() for node in nodes}), 1)
+
+    def test_backups_are_encrypted_until_a_command_turns_that_off(self):
+        (node,) = self.machines(1)
+        backups = node.home / "backups"
+        backups.mkdir()
+        kit = ["--kit", node.setup("--admin", "ada", "--", "--backup-dir", backups, "--backup-every", "never")["recoveryKit"]]
+
+        def back_up():
+            node.start().wait_until_ready()
+            node.cli("backup")
+            alarms = node.alarms("recovery-kit-stale")
+            node.stop()
+            return json.loads(node.cli("backup", "list", backups, *kit, "--json"))["items"][-1], alarms
+
+        self.assertIsNotNone(back_up()[0]["keyId"])
+        self.assertIn("--kit", node.run("backup", "verify", backups).stderr)
+        node.cli("backup", "verify", backups, *kit)
+
+        node.cli("unprotect", "backup-key", "--data", "data")
+        plain, alarms = back_up()
+        self.assertEqual((plain["keyId"], alarms), (None, []))
+        # Anybody could have put it there.
+        self.assertIn("is not encrypted", node.run("backup", "verify", backups, *kit).stderr)
+        node.cli("backup", "verify", backups / plain["name"], *kit)
 
     def test_a_single_server_is_taken_over_and_comes_back_from_its_kit(self):
         old, new, standby = self.machines(3)

@@ -49,10 +49,30 @@ class SecuredTests(unittest.TestCase):
         self.check_content(site, expected)
         wait_for("the site", lambda: "site north (nodes 1, 2, 3)" in site.run("cluster", "status"))
         site.run("cluster", "compare")
-        site.run("cluster", "recovery-kit", "new-kit")
+        self.check_first_backup_key(site)
         old, new = (json.loads((site.root / name).read_text()) for name in ("node1.recovery-kit", "new-kit"))
         self.assertEqual(new["keyring"]["authorities"], old["keyring"]["authorities"])
         site.kill()
+
+    def check_first_backup_key(self, site):
+        def listed():
+            return json.loads(site.run("backup", "list", "backups", "--kit", "new-kit", "--json"))["items"]
+
+        wait_for("the alarm", lambda: "Backups are not encrypted" in site.run("alarms", "--json"))
+        self.assertEqual(list(site.root.glob("node[123].keys/backup.key")), [])
+        plain = {path.name for path in (site.root / "backups").glob("*-node*")}
+        site.run("cluster", "recovery-kit", "new-kit")
+        (key,) = json.loads((site.root / "new-kit").read_text())["backupKeys"]
+        self.assertEqual([(site.root / f"node{node}.keys/backup.key").read_text().strip() for node in site.nodes], [key] * 3)
+        site.run("backup")
+        self.assertEqual({item["name"] for item in listed() if not item["keyId"]}, plain)
+        self.assertTrue(listed()[-1]["keyId"])
+        wait_for("the alarm's end", lambda: "recovery-kit-stale" not in site.run("alarms"))
+
+        # The same kit restores a time before the key.
+        moment = listed()[0]["time"]
+        restored = site.run("restore", "--from", "backups", "--data", "earlier", "--kit", "new-kit", "--until", moment, "--trial")
+        self.assertIn(listed()[0]["name"], restored)
 
     def check_hold(self, site):
         copy = site.start_node(4)

@@ -51,6 +51,10 @@ class Company(unittest.TestCase):
         bundle = (HERE / "every-job.bundle.yaml").read_text()
         self.assertEqual([kind for kind in kinds if not re.search(rf"[-,] {kind}: ", bundle)], [])
 
+    def test_a_new_installation_has_logins(self):
+        machines = Machines(self.addCleanup, 1, PACKAGE)
+        machines.follow("company", PROJECT / "docs/getting-started/install.md", HERE / "after-the-installation.md")
+
     def test_the_guide_leads_to_a_mailed_report(self):
         machines = Machines(self.addCleanup, 1, PACKAGE)
         home = machines.home(1)
@@ -62,9 +66,7 @@ class Company(unittest.TestCase):
         put_checks(home / "checks")
         guides = PROJECT / "docs/getting-started"
 
-        output = machines.follow(
-            "company", guides / "install.md", guides / "company-network.md", HERE / "after-the-guide.md"
-        )
+        output = machines.follow("company", guides / "company-network.md", HERE / "after-the-guide.md")
 
         self.assertIn("No findings.", output)
         (report,) = self.mail.message(self.mail.mails("sales")[0]).iter_attachments()
@@ -121,7 +123,7 @@ class Company(unittest.TestCase):
         token_file = ["--setup-token-file", "/var/lib/thalweg/data/setup-token", "--url", "https://localhost:8080"]
         engine.execute(nodes[0], "thalweg", "admin", "init", "root", *token_file, typed=PASSWORD + "\n")
         login = {"THALWEG_USER": "root", "THALWEG_PASSWORD": PASSWORD}
-        guide = (PROJECT / "docs/getting-started/company-network.md").read_text()
+        guide = (PROJECT / "docs/guides/runners.md").read_text()
         account = re.search(r"thalweg users create runner[^`]*", guide)[0]
         token = engine.execute(nodes[0], "sh", "-ec", account + "thalweg tokens create --user runner", **login).split()[
             -1

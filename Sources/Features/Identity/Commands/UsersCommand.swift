@@ -35,10 +35,21 @@ struct AdminCommand: AsyncParsableCommand {
         )
         var setupTokenFile: String?
 
+        @Option(
+            help: ArgumentHelp("Wait this long for a server that is starting.", valueName: "duration"),
+            transform: DurationArgument.argument
+        )
+        var wait: DurationArgument?
+
         @OptionGroup var common: CommonOptions
 
         func run() async throws {
+            let deadline = ContinuousClock.now + (self.wait?.duration ?? .zero)
             try await self.common.perform { session in
+                let ready = APIRequest(.get, "ready", root: APIRequest.ownRoot, about: "the server")
+                while ContinuousClock.now < deadline, (try? await session.connection.response(to: ready)) == nil {
+                    try await Task.sleep(for: .milliseconds(250))
+                }
                 var body = JSONFields(texts: ["username": self.username])
                 let token = try self.setupTokenFile.map { try FileContents.read($0, limit: 1_024) }
                 body["password"] = .string(try PasswordPrompt.read(for: self.username))
