@@ -29,9 +29,10 @@ extension BuiltinFunction {
         _ arguments: BuiltinArguments
     ) throws(FEELEvaluationError) -> FEELValue? {
         let rules = evaluator.environment.timeZoneRules
+        let usual = evaluator.environment.clockZone
         return try formatted(&evaluator, arguments) { pattern, locale throws(FormatMistake) in
             let zone = arguments.count > 3 ? try setting("zone", arguments[3]) : nil
-            return try DateFormat(pattern, locale, zone: zone, rules: rules).text(of: arguments[0])
+            return try DateFormat(pattern, locale, zone: zone ?? usual, rules: rules).text(of: arguments[0])
         }
     }
 

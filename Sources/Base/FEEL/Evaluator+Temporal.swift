@@ -4,7 +4,8 @@ import Encodings
 extension Evaluator {
     var now: FEELDateTime? {
         let now = FEELDateTime(epochMilliseconds: self.environment.nowEpochMilliseconds)
-        return self.environment.localZone.flatMap { now?.atOffset(of: $0, self.environment.timeZoneRules) } ?? now
+        let zone = self.environment.clockZone ?? self.environment.localZone
+        return zone.flatMap { now?.atOffset(of: $0, self.environment.timeZoneRules) } ?? now
     }
 
     /// The result of an operator on temporal values, or nil if it is not defined for them.

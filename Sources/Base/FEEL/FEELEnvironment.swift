@@ -25,6 +25,8 @@ package struct FEELEnvironment: Sendable {
     /// The zone of `now()` and `today()`, and of a date and time without one that meets one with a zone, as in a
     /// database's session. Without it, the former are in UTC and the latter have no order.
     package var localZone: String?
+    /// The zone of `now()` and `today()`, before `localZone`, and the default of `format date`.
+    package var clockZone: String?
     package var alias: FEELAlias?
     /// Whether the rules of bundles and jobs apply: results have `doubts`, aggregates such as `sum` skip nulls, and
     /// `get or else` replaces an empty text.

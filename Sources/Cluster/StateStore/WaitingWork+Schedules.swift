@@ -57,13 +57,14 @@ extension WaitingWork {
             WHERE run.state = 1 AND startDate + finishWithin < \(certain) GROUP BY run.scheduleKey
             """
         ) { .slow(since: GroupTime($0.int64(2)), run: $0.text(3)) }
-        // The causes from 4 on are events.
+        // The causes from 4 on are events, and those below 2 are times. These may wait in a queue of the user's.
         try collect(
             """
             SELECT name, schedule.tenantId, total, since, state FROM (
                 SELECT scheduleKey, count(*) AS total, min(lastScheduledDate) AS since
-                FROM schedule_run INDEXED BY schedule_run_queued WHERE state = 0 AND cause >= 4 GROUP BY scheduleKey
-            ) CROSS JOIN schedule USING (scheduleKey)
+                FROM schedule_run INDEXED BY schedule_run_queued WHERE state = 0 AND cause NOT IN (2, 3)
+                GROUP BY scheduleKey
+            ) CROSS JOIN schedule USING (scheduleKey) WHERE source IS NOT NULL OR isRemoved OR maxQueued = 0
             """
         ) { .queued(count: $0.int64(2), since: GroupTime($0.int64(3)), isPaused: $0.int64(4) == 1) }
         try collect(

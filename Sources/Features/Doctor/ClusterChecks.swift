@@ -30,7 +30,7 @@ struct ClusterChecks {
         }
         let checks = [
             ("peers", members), ("backups", backups), ("sandbox", sandboxes), ("alarms", alarms),
-            ("tokens", strayTokens), ("jobs", JobChecks(connection: connection).all),
+            ("tokens", strayTokens), ("schedules", schedules), ("jobs", JobChecks(connection: connection).all),
         ]
         for (name, check) in checks {
             do {
@@ -161,6 +161,21 @@ struct ClusterChecks {
             let problem = "The token '\(name)' of '\(user)' was made for a machine that is no member any more."
             let fix = "Unless you still use it, run 'thalweg tokens revoke \(token.text("tokenId"))'."
             return Diagnosis("tokens", problem, fix: fix)
+        }
+    }
+
+    /// The triggers and schedules that cannot fire, or wait at a limit.
+    private func schedules() async throws -> [Diagnosis] {
+        var search = SearchRequest(collection: "/schedules", subject: "schedules", root: APIRequest.ownRoot)
+        search.filter["reason"] = JSONValue(members: ["$exists": .bool(true)])
+        return try await SearchPage(connection.send(search.page(limit: 1_000, after: nil))).items.compactMap { item in
+            let (state, tenant) = (item.text("state"), item.text("tenantId"))
+            guard state == "BROKEN" || state != "PAUSED" && item.member("queuedRuns")?.integerValue ?? 0 > 0 else {
+                return nil
+            }
+            let name = (tenant == defaultTenantID ? "" : "\(tenant)/") + item.text("name")
+            let problem = "The schedule '\(name)' \(state == "BROKEN" ? "is broken" : "waits"): \(item.text("reason"))."
+            return Diagnosis("schedules", problem, fix: "Remove the cause. It then goes on by itself.")
         }
     }
 

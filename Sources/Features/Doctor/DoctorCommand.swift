@@ -9,8 +9,8 @@ struct DoctorCommand: AsyncParsableCommand {
         discussion: """
             On this machine it checks the libraries of jobs and the sandbox of plug-ins. Through the server it checks \
             sync speed, free space, open files, clocks, certificates, peers, backups, each directory server, the \
-            identity provider, and job types that no runner or worker serves. That needs an administrator. Run it on \
-            every node and runner.
+            identity provider, triggers that cannot fire, and job types that no runner or worker serves. That needs \
+            an administrator. Run it on every node and runner.
 
             The exit code is 1 if there are findings. What the cluster still needs for production, such as a recent \
             drill, is listed separately and does not change it.

@@ -1,5 +1,6 @@
 import CommandLineClient
 package import FEEL
+import Glibc
 import Synchronization
 
 /// State that the jobs of one runner share, such as a connection pool. It is created on first use.
@@ -68,6 +69,12 @@ package struct JobContext: Sendable {
         JobFiles(folders: folders, attempt: attempt, access: objects, copies: shared(ObjectCopies.self))
     }
     package var zones: any TimeZoneRules { resources.zones }
+    /// For the expressions in a job's arguments.
+    package var feelEnvironment: FEELEnvironment {
+        var environment = FEELEnvironment(nowEpochMilliseconds: Int64(time(nil)) * 1_000, timeZoneRules: zones)
+        environment.clockZone = attempt.origin.timeZone
+        return environment
+    }
 
     package var cluster: ClusterAccess {
         get throws {

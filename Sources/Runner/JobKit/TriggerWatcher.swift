@@ -74,6 +74,8 @@ package final class Watch: Sendable {
     package let settings: JSONValue
     /// Its attempt holds the trigger's connection, and has a higher `number` than that of every earlier holder.
     package let context: JobContext
+    /// Whether the trigger is deleted. Its watcher delivers what waits, and then saves a cursor to say so.
+    package let isEnding: Bool
     private let channel: any WatchChannel
     private let stored: Mutex<JSONValue>
 
@@ -85,6 +87,7 @@ package final class Watch: Sendable {
         savedAt = grant["savedAt"]?.int64Value
         clusterID = grant["clusterId"]?.stringValue
         settings = grant["settings"] ?? .null
+        isEnding = grant["isEnding"] == .bool(true)
         stored = Mutex(grant["cursor"] ?? .null)
         (self.context, self.channel) = (context, channel)
     }

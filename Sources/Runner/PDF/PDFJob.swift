@@ -89,7 +89,7 @@ package struct PDFJob: Sendable {
     }
 
     private func rendering(by renderer: Renderer) throws -> JSONObject {
-        let formats = try TemplateFormats(with, zones: context.zones)
+        let formats = try TemplateFormats(with, context)
         let html = try template().render(with["data"] ?? .object(JSONObject()), formats: formats)
         var request = JSONObject()
         request.set("html", .string(try renderer.add(Array(html.utf8))))

@@ -5,7 +5,8 @@ import ProcessKit
 import Synchronization
 
 /// Polls a folder on a server for a `file` trigger. A file that has stopped changing is stored as an object, delivered,
-/// and then moved to `moveTo`, if there is one. The cursor has a mark of each delivered file that was seen lately.
+/// and then moved to `moveTo`, if there is one. The cursor has a mark of each delivered file that was seen lately,
+/// and the files that were moved lately.
 package struct RemoteFileWatcher: TriggerWatcher {
     /// What the polls have shown of a file. Times are by the runner's clock, since the server's may differ.
     private struct FileObservation {
@@ -37,6 +38,7 @@ package struct RemoteFileWatcher: TriggerWatcher {
     private let stableMilliseconds: Int64
     private var observations: [String: FileObservation] = [:]
     private var marks: Set<String>
+    private var moved: MovedFiles
     /// Since when the files of marks have been missing.
     private var absences: [String: Int64] = [:]
     /// Since when a file has had a name that cannot be used.
@@ -61,7 +63,8 @@ package struct RemoteFileWatcher: TriggerWatcher {
         pattern = try with.text("pattern") ?? "*"
         collection = try with.text("collection") ?? "files"
         stableMilliseconds = Int64((try with.duration("stableFor") ?? .seconds(5)) / .milliseconds(1))
-        let digits = Array((watch.cursor.stringValue ?? "").utf8)
+        moved = MovedFiles(moveTo == nil ? nil : watch.cursor.objectValue?["moved"])
+        let digits = Array(((watch.cursor.objectValue?["marks"] ?? watch.cursor).stringValue ?? "").utf8)
         marks = Set(
             stride(from: 0, to: digits.count, by: Self.markDigits).map {
                 String(decoding: digits[$0...].prefix(Self.markDigits), as: UTF8.self)
@@ -74,7 +77,13 @@ package struct RemoteFileWatcher: TriggerWatcher {
     private mutating func poll() async throws -> Bool {
         let now = Attempt.now
         let unusable: RemoteFile?
+        let earlier = observations
         (observations, unusable) = try await onOwnThread { [self] in try listFiles() }
+        // An earlier file that comes back with its time replaces what has come since.
+        for (name, old) in earlier where observations[name].map({ Self.mark($0.file) != Self.mark(old.file) }) == true {
+            marks.remove(Self.mark(old.file))
+        }
+        let isGrowing = try await takeGrownFiles()
         let present = observations.values.map { (observation: $0, mark: Self.mark($0.file)) }
         forgetMarks(otherThan: present.map(\.mark), now: now)
         let waiting = present.filter { moveTo != nil || !marks.contains($0.mark) }.map(\.observation)
@@ -89,7 +98,9 @@ package struct RemoteFileWatcher: TriggerWatcher {
                 failure = failure ?? own
             }
         }
-        try await watch.save(cursor: marks.isEmpty ? .null : .string(marks.sorted().joined()))
+        let known: JSONValue = marks.isEmpty ? .null : .string(marks.sorted().joined())
+        let hasRoom = !moved.entries.isEmpty && marks.count < Self.fileLimit / 2
+        try await watch.save(cursor: hasRoom ? JSONValue(members: ["marks": known, "moved": moved.json]) : known)
         if let failure { throw failure }
         unusableSince = unusable == nil ? nil : unusableSince ?? now
         if let unusable, let unusableSince {
@@ -100,7 +111,27 @@ package struct RemoteFileWatcher: TriggerWatcher {
         }
         // A file that has failed before is tried again only once it is stable, so nothing is known until then.
         if !stable.isEmpty || waiting.isEmpty { watch.markHealthy() }
-        return stable.count < waiting.count
+        return stable.count < waiting.count || isGrowing
+    }
+
+    /// A moved file that has grown is delivered again, whole, as it would be if it had stayed.
+    ///
+    /// - Returns: whether one is waiting to become stable.
+    private mutating func takeGrownFiles() async throws -> Bool {
+        guard let moveTo, !moved.entries.isEmpty else { return false }
+        moved = try await onOwnThread { [moved, client] in try moved.reviewed(in: moveTo, by: client) }
+        for (target, entry) in moved.entries.sorted(by: { $0.value.movedAt < $1.value.movedAt }) {
+            guard let grown = entry.grown, Attempt.now - grown.since >= stableMilliseconds else { continue }
+            var file = grown.file
+            file.name = entry.name
+            do {
+                try await deliver(file, at: moveTo.child(target), mark: Self.mark(file), shownAt: moveTo.child(target))
+                moved.entries[target] = MovedFiles.Entry(name: entry.name, size: file.size ?? 0, movedAt: Attempt.now)
+            } catch let failure as JobFailure where failure.code == "CHANGED" {
+                continue
+            }
+        }
+        return moved.entries.values.contains { $0.grown != nil }
     }
 
     /// Files that stay in place outlive the cluster's memory of their runs. So their marks are kept for a day while
@@ -153,22 +184,33 @@ package struct RemoteFileWatcher: TriggerWatcher {
 
     private mutating func take(_ file: RemoteFile) async throws {
         let (path, mark) = (folder.child(file.name), Self.mark(file))
+        let place = try await onOwnThread { [client, moveTo] in
+            try moveTo.map { folder in
+                // If that fails, the move says so.
+                try? client.makeFolder(folder)
+                return try client.freeName(for: file, in: folder)
+            }
+        }
         if !marks.contains(mark) {
-            try await deliver(file, at: path, mark: mark)
+            try await deliver(file, at: path, mark: mark, shownAt: moveTo?.child(place ?? file.name) ?? path)
             marks.insert(mark)
         }
         guard let moveTo else { return }
-        try await onOwnThread { [client, attempt = watch.context.attempt] in
+        let target = try await onOwnThread { [client] in
             try client.makeFolder(moveTo)
             // A full queue can delay the delivery for long. What has taken the name meanwhile has no run yet.
+            let target = try client.freeName(for: file, in: moveTo)
             try client.checkUnchanged(file, at: path)
-            try client.replace(moveTo.child(file.name), with: path, attempt)
+            try client.rename(path, to: moveTo.child(target), replacing: false)
+            return target
         }
+        moved.entries[target] = file.size.map { MovedFiles.Entry(name: file.name, size: $0, movedAt: Attempt.now) }
         marks.remove(mark)
         observations[file.name] = nil
     }
 
-    private func deliver(_ file: RemoteFile, at path: RemotePath, mark: String) async throws {
+    private func deliver(_ file: RemoteFile, at path: RemotePath, mark: String, shownAt place: RemotePath) async throws
+    {
         let name = "\(watch.schedule)/\(mark)/\(file.name)"
         let digest = Mutex("")
         let object = try await watch.store(collection: collection, name: name) { [client, watch] draft in
@@ -186,7 +228,7 @@ package struct RemoteFileWatcher: TriggerWatcher {
         let trigger = JSONValue(members: [
             "name": .string(file.name), "path": .string(object.path), "size": .count(object.size),
             "sha256": .string(sha256), "modified": file.modifiedJSON,
-            "remotePath": .string((moveTo ?? folder).child(file.name).text),
+            "remotePath": .string(place.text),
         ])
         try await watch.deliver(id: "\(sha256)/\(file.name)", trigger: trigger)
     }
@@ -198,6 +240,22 @@ package struct RemoteFileWatcher: TriggerWatcher {
 }
 
 extension RemoteClient {
+    /// Its own name, or if that is taken, one with its time, like `stock.20270131T120000Z.csv`.
+    fileprivate func freeName(for listed: RemoteFile, in folder: RemotePath) throws -> String {
+        let dot = listed.name.lastIndex(of: ".") ?? listed.name.endIndex
+        let time = listed.modifiedJSON.stringValue?.filter { !"-:".contains($0) } ?? "\(listed.size ?? 0)"
+        func name(_ addition: String) -> String { "\(listed.name[..<dot])\(addition)\(listed.name[dot...])" }
+        let additions = ["", ".\(time)"] + (2...9).map { ".\(time)-\($0)" }
+        do {
+            if let free = try additions.first(where: { try file(at: folder.child(name($0))) == nil }) {
+                return name(free)
+            }
+        } catch let failure as JobFailure where failure.code == "FILE" {
+            // The user may not be allowed to ask for that.
+        }
+        return name(".\(time)-\(String(UInt32.random(in: 0 ... .max), radix: 16))")
+    }
+
     /// - Returns: the file as it is now.
     /// - Throws: `CHANGED` if it is gone, or differs in something that both the listing and the server's reply report.
     @discardableResult

@@ -4,7 +4,7 @@ import TextFiles
 
 /// A Mustache template that is filled with JSON data (`docs/reference/templates.md`).
 ///
-///     try Template(text, name: "with.html", escaping: .html).render(data, formats: TemplateFormats(with, zones))
+///     try Template(text, name: "with.html", escaping: .html).render(data, formats: TemplateFormats(with, context))
 package struct Template: Sendable {
     package enum Escaping: Sendable {
         /// Values stay text in HTML elements and in quoted attributes.

@@ -19,8 +19,9 @@ package struct TemplateFormats: Sendable {
     let zones: any TimeZoneRules
 
     /// Reads `arguments`.
-    package init(_ with: JobArguments, zones: any TimeZoneRules) throws {
-        try self.init(locale: with.text("locale"), timeZone: with.text("timeZone"), zones: zones)
+    package init(_ with: JobArguments, _ context: JobContext) throws {
+        let zone = try with.text("timeZone") ?? context.attempt.origin.timeZone
+        try self.init(locale: with.text("locale"), timeZone: zone, zones: context.zones)
     }
 
     package init(locale: String?, timeZone: String?, zones: any TimeZoneRules) throws {

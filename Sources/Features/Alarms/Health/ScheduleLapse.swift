@@ -45,10 +45,10 @@ package struct ScheduleLapse: Hashable, Sendable {
             return AlarmKind.runSlow.finding(.warning, source, text)
         case .queued(let count, let seconds, let isPaused):
             guard seconds > policy.jobWaitSeconds else { return nil }
-            let text = "Events wait for trigger '\(name)': \(count), the oldest for \(spoken(seconds: seconds))."
+            let text = "Runs wait for schedule '\(name)': \(count), the oldest for \(spoken(seconds: seconds))."
             return AlarmKind.runsWaiting.finding(.warning, source, text + (isPaused ? " It is paused." : ""))
         case .deadLetters(let count):
-            let text = "Trigger '\(name)' has events that could not start: \(count)."
+            let text = "Schedule '\(name)' has events or times that could not start: \(count)."
             return AlarmKind.deadLetters.finding(.warning, source, text)
         }
     }

@@ -9,7 +9,7 @@ extension Module {
         eventNumbers: 1_700...1_749,
         records: [
             CollectionRecord.self, ObjectRecord.self, BlobRecord.self, UploadRecord.self, ObjectEntryRecord.self,
-            ObjectLockRecord.self, ArrivalRecord.self, ObjectStoreRecord.self,
+            ObjectLockRecord.self, ArrivalRecord.self, ObjectStoreRecord.self, ObjectHoldRecord.self,
         ],
         views: [
             .collection, .object, .objectContent, .blob, .upload, .objectFile, .objectEntry, .objectLock, .objectStore,
@@ -19,6 +19,7 @@ extension Module {
             ObjectRemoved.self, BlobStored.self, BlobDiscarded.self, BlobDropped.self, UploadSaved.self,
             UploadEnded.self, ObjectCopied.self, ObjectEntrySaved.self, ObjectEntryRemoved.self, ObjectLockSaved.self,
             ObjectLockRemoved.self, ArrivalSaved.self, ArrivalEnded.self, BlobMoved.self, ObjectStoreSaved.self,
+            ObjectHeld.self, ObjectReleased.self, ObjectReprieved.self,
         ],
         commands: [
             StoreObject.self, DeleteObject.self, SaveCollection.self, DeleteCollection.self, BeginUpload.self,
@@ -138,8 +139,7 @@ struct TidyObjects: InternalCommandKind, FieldCoded {
         while transaction.mayExpire, transaction.events.count < Self.rowLimit,
             let row = try expired(ObjectRecord.self, ObjectRecord.byExpiry, limit: 1).first
         {
-            // An older version must not come back in the place of one that has expired.
-            if row.isLatest { try transaction.removeObject(row.name) } else { try transaction.remove(row) }
+            try transaction.expire(row)
         }
         for row in try expired(ArrivalRecord.self, ArrivalRecord.byDueTime) { try transaction.end(row) }
         for row in try expired(ObjectLockRecord.self, ObjectLockRecord.byExpiry) {

@@ -90,7 +90,7 @@ struct PlanRun {
                 for version in item.versions { try await tenant.delete(version) }
             }
             if change.action == .delete { ledger.marks[change.id] = nil }
-        } catch let failure as ClientFailure where failure.status == 409 && change.action == .delete {
+        } catch let failure as ClientFailure where failure.status == 409 && change.deletes {
             return Change(keeping: change.id, because: failure.message)
         } catch let failure as ClientFailure where failure.status == 404 && change.action != .delete {
             // What is missing is something that the setting refers to.
@@ -98,4 +98,9 @@ struct PlanRun {
         }
         return change
     }
+}
+
+extension Change {
+    /// A trigger that is kept for its events may be deleted all the same, and then goes by itself.
+    fileprivate var deletes: Bool { if case .deleteSetting = work { true } else { action == .delete } }
 }

@@ -114,7 +114,10 @@ struct Pruning {
         var change = Change(keeping: leftover.id, because: reason)
         if let schedule = leftover.setting, schedule.kind == .schedule, !isLasting {
             let ended = schedule.ended
-            if !ended.definition.isEquivalent(to: schedule.definition) {
+            if schedule.definition.member("database") != nil {
+                // Only a deletion delivers what waits in its change table. It stays until those runs have started.
+                if schedule.item.text("state") != "FINISHED" { change.work = .deleteSetting(schedule) }
+            } else if !ended.definition.isEquivalent(to: schedule.definition) {
                 change.work = .save(ended, replacing: schedule)
             }
             change.details.append("it takes no new runs")

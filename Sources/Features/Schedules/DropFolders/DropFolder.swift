@@ -3,6 +3,7 @@ import Glibc
 import Hashing
 import ProcessKit
 import Schedules
+import StateMachine
 
 /// Why a folder cannot be used now.
 struct FolderFailure: Error, CustomStringConvertible {
@@ -48,7 +49,7 @@ final class DropFolder: Sendable {
 
     /// Makes the folder if it is not there.
     init(_ path: String) throws {
-        try? FileManager.default.createDirectory(atPath: path, withIntermediateDirectories: true)
+        Self.make(path)
         Self.markTenant(of: URL(filePath: path).deletingLastPathComponent())
         let inbox = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC)
         guard inbox >= 0 else { throw FolderFailure("open it") }
@@ -72,6 +73,25 @@ final class DropFolder: Sendable {
         let marks = folder.deletingLastPathComponent().path + "/.thalweg-tenants"
         if mkdir(marks, 0o755) == 0 { chmod(marks, 0o755) }
         close(open("\(marks)/\(folder.lastPathComponent)", O_RDONLY | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0o644))
+    }
+
+    /// Makes a folder and its parents. One in a folder that is shared with a group is shared too, whatever the umask.
+    private static func make(_ path: String) {
+        var missing: [String] = []
+        var parent = path
+        while access(parent, F_OK) != 0, parent.count > 1 {
+            missing.insert(parent, at: 0)
+            parent = URL(fileURLWithPath: parent).deletingLastPathComponent().path
+        }
+        let made = missing.filter { mkdir($0, 0o777) == 0 }
+        var status = stat()
+        guard !made.isEmpty, stat(parent, &status) == 0, status.st_mode & S_ISGID != 0 else { return }
+        // All are made first, so that they inherit the group: a sandbox may refuse a mode with that bit.
+        let places: [String] = [".work", ".done", ".failed"].map { "\(path)/\($0)" }
+        let inner = places.filter { mkdir($0, 0o777) == 0 }
+        for folder in inner + made.reversed() where chmod(folder, status.st_mode & 0o2777) != 0 {
+            chmod(folder, status.st_mode & 0o777)
+        }
     }
 
     private static func subfolder(_ name: String, of parent: Int32) throws -> Int32 {
@@ -109,10 +129,59 @@ final class DropFolder: Sendable {
                 failure = FolderFailure(name: bytes, name == nil ? "is not UTF-8" : "has more than \(nameLimit) bytes")
                 continue
             }
-            let times = [status.st_mtim, status.st_ctim].flatMap { [Int64($0.tv_sec), Int64($0.tv_nsec)] }
-            found[name] = [Int64(truncatingIfNeeded: status.st_ino), Int64(status.st_size)] + times
+            found[name] = stamp(status) + [Int64(status.st_ctim.tv_sec), Int64(status.st_ctim.tv_nsec)]
         }
         return (found, failure)
+    }
+
+    /// What differs once a file is written to, but not when it is moved.
+    private static func stamp(_ status: stat) -> FileSettling.Stamp {
+        [Int64(truncatingIfNeeded: status.st_ino), Int64(status.st_size)]
+            + [Int64(status.st_mtim.tv_sec), Int64(status.st_mtim.tv_nsec)]
+    }
+
+    /// Nil if its file is gone.
+    func stamp(of claim: Claim) -> FileSettling.Stamp? { Self.stamp(of: claim, in: work) }
+
+    private static func stamp(of claim: Claim, in folder: Int32) -> FileSettling.Stamp? {
+        var status = stat()
+        return fstatat(folder, claim.entry, &status, AT_SYMLINK_NOFOLLOW) == 0 ? stamp(status) : nil
+    }
+
+    /// Moves those files from `.done` back to `.work` that have been written to since.
+    func reopen(_ files: [Claim: FileSettling.Stamp]) -> [Claim] {
+        let done = openat(inbox, ".done", O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)
+        guard done >= 0 else { return [] }
+        defer { close(done) }
+        return files.filter { Self.stamp(of: $0.key, in: done) ?? $0.value != $0.value }.keys
+            .filter { renameat(done, $0.entry, work, $0.entry) == 0 }
+    }
+
+    /// Puts a file back where it was dropped. If a later one has its name, it keeps that of its claim.
+    func giveBack(_ claim: Claim) throws {
+        let name = faccessat(inbox, claim.fileName, F_OK, 0) == 0 ? claim.entry : claim.fileName
+        guard renameat(work, claim.entry, inbox, name) == 0 || errno == ENOENT else {
+            throw FolderFailure("move '\(claim.entry)'")
+        }
+    }
+
+    func isOpenForWriting(_ name: String, by writers: Writers, as number: Int32) -> Bool {
+        writers.isWriting(name, in: number, descriptor: inbox)
+    }
+
+    /// Like `S_IFDIR`; 0 if there is nothing.
+    static func kind(of path: String) -> mode_t {
+        var status = stat()
+        return lstat(path, &status) == 0 ? status.st_mode & S_IFMT : 0
+    }
+
+    /// The schedules whose folders below a root have claimed files.
+    static func withClaims(below root: String) -> [ScheduleAddress] {
+        func names(_ path: String) -> [String] { (try? FileManager.default.contentsOfDirectory(atPath: path)) ?? [] }
+        let tenants = names(root).filter { $0.hasPrefix("@") }.map { ("\(root)/\($0)", String($0.dropFirst())) }
+        return ([(root, defaultTenantID)] + tenants).flatMap { path, tenantID in
+            names(path).filter { !names("\(path)/\($0)/.work").isEmpty }.map { ScheduleAddress($0, tenantID: tenantID) }
+        }
     }
 
     func waiting(matching pattern: String) throws -> (found: [String: FileSettling.Stamp], failure: FolderFailure?) {

@@ -1,8 +1,10 @@
+import Dispatch
 package import Gateway
 package import Logs
 package import Objects
 import Schedules
 import StateMachine
+import Synchronization
 
 /// Stores a file as a new object, once however often it is called, and returns the path of that version.
 package typealias ObjectStoring =
@@ -30,13 +32,23 @@ package struct DropFolders: Sendable {
     /// - Parameter isHeld: whether the folders must be left alone now.
     package func run(unless isHeld: () -> Bool = { false }) async {
         var watches: [FolderPoller.Subject: Task<Void, Never>] = [:]
+        let writers = Writers()
+        // The schedules that take no files any more, but may have claimed some, and whether that is certain.
+        var ended: [ScheduleAddress: Bool] = [:]
+        let found = Leftovers(below: root)
         repeat {
-            guard let wanted = isHeld() ? [] : await subjects() else { continue }
+            guard let current = isHeld() ? [] : await subjects() else { continue }
+            for schedule in found.take() { ended[schedule] = ended[schedule] ?? false }
+            for subject in watches.keys where subject.trigger != nil { ended[subject.schedule] = true }
+            for subject in current { ended[subject.schedule] = nil }
+            let wanted = isHeld() ? [] : current + ended.keys.map { FolderPoller.Subject(schedule: $0) }
             for subject in Set(watches.keys).subtracting(wanted) { watches.removeValue(forKey: subject)?.cancel() }
             for subject in wanted where watches[subject] == nil {
+                let isOwn = ended[subject.schedule] ?? true
                 watches[subject] = Task {
-                    var watch = FolderPoller(subject, root: root, commands: commands, logger: logger)
+                    var watch = FolderPoller(subject, root: root, writers: writers, commands: commands, logger: logger)
                     watch.store = store
+                    watch.isOwn = isOwn
                     await watch.run()
                 }
             }
@@ -65,4 +77,18 @@ package struct DropFolders: Sendable {
                 .map { FolderPoller.Subject(schedule: schedule, trigger: $0, isPaused: text("state") == "PAUSED") }
         }
     }
+}
+
+/// Finds the files that were claimed before this node started. It does so aside, because a network folder can hang.
+private final class Leftovers: Sendable {
+    private let found = Mutex<[ScheduleAddress]>([])
+
+    init(below root: String) {
+        DispatchQueue(label: "drop-folders").async { [self] in
+            let schedules = DropFolder.withClaims(below: root)
+            found.withLock { $0 = schedules }
+        }
+    }
+
+    func take() -> [ScheduleAddress] { found.withLock { exchange(&$0, with: []) } }
 }

@@ -30,7 +30,7 @@ extension Module {
             ChangeCalendar.self, PreviewSchedule.self, DeliverWebhook.self, OfferFile.self, ShowWebhookSecret.self,
             PollWatches.self, OpenWatch.self, DeliverWatchedEvent.self, DeliverEvents.self, ReportFolder.self,
             ChangeTriggerLetters.self, CheckSchedules.self, ReviewQuotas.self, DeliverWatchedEvents.self,
-            SeekWatch.self, FindRepairedFiles.self,
+            SeekWatch.self, FindRepairedFiles.self, WatchFolder.self,
         ],
         internalCommands: [AdvanceSchedule.self, FollowCalendar.self, HaltSchedule.self, ForgetDeliveries.self],
         answers: [ScheduleAnswer.self, SchedulePreview.self, FileVerdict.self, WebhookSecret.self, WatchAnswer.self],
@@ -44,7 +44,7 @@ extension Module {
                 "Messages of triggers that no instance has taken."
             ),
         ],
-        migrations: [Scheduler.wakingQueues, Scheduler.markingForgottenTimes],
+        migrations: [Scheduler.wakingQueues, Scheduler.markingForgottenTimes, Scheduler.reviewingTriggers],
         featureLevel: 6,
         link: { group, environment in
             ScheduledInstances.observeInstances(in: &environment)
@@ -122,6 +122,25 @@ package final class Scheduler: ExpiringRuntime {
             var progress = row.progress
             progress.dueAt = transaction.now
             try transaction.emit(ScheduleAdvanced(key: row.key, progress: progress))
+        }
+    }
+
+    /// As many holds fit into an entry of the log.
+    private static let migratedEvents = 40_000
+
+    static let reviewingTriggers = Migration(level: 6, "Triggers show what hinders them, and hold their objects") {
+        transaction in
+        let state = transaction.state
+        for row in try state.rows(ScheduleRecord.self).scan(limit: .max) where row.source != nil {
+            var progress = row.progress
+            progress.dueAt = transaction.now
+            try transaction.emit(ScheduleAdvanced(key: row.key, progress: progress))
+            let waiting =
+                try state.runs(RunRecord.queued, of: row.key).map { ($0.key, $0.cause, $0.variables) }
+                + LiveSchedule(row, in: transaction).deadLetters().map { ($0.key, $0.cause, $0.variables) }
+            for (key, cause, variables) in waiting where transaction.events.count < migratedEvents {
+                try transaction.holdObjects(namedIn: variables, cause: cause, tenantID: row.tenantID, for: key)
+            }
         }
     }
 

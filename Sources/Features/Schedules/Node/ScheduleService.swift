@@ -49,7 +49,9 @@ private final class ScheduleService: NodeService {
     }
 
     private func takeFiles() async {
-        guard let folder = node.configuration.options[DropFolderOptions.self]?.dropFolder else { return }
+        let given = node.configuration.options[DropFolderOptions.self]?.dropFolder
+        guard let folder = given ?? ProcessInfo.processInfo.environment["THALWEG_DROP_FOLDER"], !folder.isEmpty
+        else { return }
         let root = URL(fileURLWithPath: folder).absoluteURL.standardized.path
         var folders = DropFolders(root: root, commands: node.commands, queries: node.queries, logger: node.logger)
         folders.store = blobs.withLock { $0 }.map { FileImport(blobs: $0, commands: node.commands).store }

@@ -31,7 +31,7 @@ package struct DatabaseWatcher: TriggerWatcher {
     package static func watch(_ watch: Watch) async throws {
         try await onDatabaseThread(watch.context.attempt) {
             var watcher = try DatabaseWatcher(watch)
-            try watcher.run()
+            if watch.isEnding { try watcher.finish() } else { try watcher.run() }
         }
     }
 
@@ -75,17 +75,26 @@ package struct DatabaseWatcher: TriggerWatcher {
         }
     }
 
+    /// Nothing reads the change table of a deleted trigger afterwards.
+    private mutating func finish() throws {
+        try deliverWaiting()
+        try session.attempt.wait { [watch] in try await watch.save(cursor: .string("drained")) }
+    }
+
+    /// Delivers what the change table holds now, if there is one.
+    private mutating func deliverWaiting() throws {
+        guard let recorded = try log.keyColumns(in: session) else { return }
+        key = recorded
+        var left = try log.count(in: session)
+        while left > 0, let batch = try nextBatch() { left -= max(1, try deliver(batch).count) }
+    }
+
     private mutating func install() throws {
         let table = try session.existingTable(TableName(name))
         let wanted = try table.keyColumns(watch.arguments.texts("key")).map { [session] in Column($0, session.dialect) }
         if try !log.isInstalled(on: table, key: wanted, in: session) {
             // A change table for another key is replaced, so what it holds is delivered first.
-            if let recorded = try log.keyColumns(in: session) {
-                key = recorded
-                for _ in 0...(try log.count(in: session) / Self.batchLimit) {
-                    if let batch = try nextBatch() { try deliver(batch) }
-                }
-            }
+            try deliverWaiting()
             try log.install(on: table, key: wanted, notifies: true, in: session)
         }
         key = wanted

@@ -25,7 +25,7 @@ package final class RowExpression {
         (source, attempt) = (text, context.attempt)
         inputs = table.columns.filter { names.contains("row") || used.contains($0) }
         let arguments = try JobArguments(JSONValue(members: ["map": .string(text)]), path: "with")
-        rules = try RowRules(arguments, zones: context.zones)
+        rules = try RowRules(arguments, environment: context.feelEnvironment)
         try rules.addFunctions(context)
         rules.warn(in: attempt, countsRows: false)
         let forms = inputs.map { ($0.name, $0.storedForm) }

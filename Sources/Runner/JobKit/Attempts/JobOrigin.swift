@@ -4,7 +4,7 @@ package struct JobOrigin: Sendable {
     package let run: String
     /// The ids of the process and the element.
     package let step: String
-    /// The bundle's. It comes in a header, because an older runner would refuse an argument that it does not expect.
+    /// The bundle's, or its schedule's. It comes in a header, because an older runner would refuse an argument.
     package let timeZone: String?
 
     package init(run: String = "", step: String = "", zone: String? = nil) {

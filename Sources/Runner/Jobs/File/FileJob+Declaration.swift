@@ -129,7 +129,7 @@ extension FileJob: BuiltInJob {
                 return try RemoteFileJob(with, context).run()
             }
             return try FileJob(with, context.files, context.attempt).run(
-                zones: context.zones,
+                environment: context.feelEnvironment,
                 context.shared(RowBookmarks.self)
             )
         }

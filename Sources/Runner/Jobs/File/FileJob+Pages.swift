@@ -17,8 +17,8 @@ extension FileJob {
     /// The marks of the most files still fit into a result.
     private static let markBytes = 6
 
-    func rows(zones: any TimeZoneRules, _ bookmarks: RowBookmarks) throws -> JSONValue {
-        let (file, rules) = (try rowSource(), try RowRules(with, zones: zones))
+    func rows(environment: FEELEnvironment, _ bookmarks: RowBookmarks) throws -> JSONValue {
+        let (file, rules) = (try rowSource(), try RowRules(with, environment: environment))
         let options = with.members.filter { $0.key != "page" }.flatMap { [JSONValue.string($0.key), $0.value] }
         let subject = file.stamp + String(decoding: JSONValue.array(options).serialized(), as: UTF8.self)
         let (format, row) = (try RowFormat(with, path: file.path), Row())

@@ -20,7 +20,7 @@ struct FileJob {
         (self.with, self.files, self.attempt) = (with, files, attempt)
     }
 
-    func run(zones: any TimeZoneRules, _ bookmarks: RowBookmarks) throws -> JSONValue {
+    func run(environment: FEELEnvironment, _ bookmarks: RowBookmarks) throws -> JSONValue {
         try attempt.check()
         switch action {
         case "read": return try read()
@@ -29,7 +29,7 @@ struct FileJob {
         case "move": return try isObject("path") || isObject("to") ? moveWithObjects() : move()
         case "delete": return try delete()
         case "list": return JSONValue(members: ["files": try listed { _ in true }])
-        case "rows": return try rows(zones: zones, bookmarks)
+        case "rows": return try rows(environment: environment, bookmarks)
         case "files": return try filePages()
         case "archive": return try archive()
         case "extract": return try extract()

@@ -31,11 +31,11 @@ struct QueryPages {
         let rows = JSONValue(members: ["action": .string("rows"), "path": with["path"] ?? .null, "page": .object(page)])
         let arguments = try JobArguments(rows, declared: FileJob.declaration.arguments)
         return try FileJob(arguments, context.files, context.attempt)
-            .rows(zones: context.zones, context.shared(RowBookmarks.self))
+            .rows(environment: context.feelEnvironment, context.shared(RowBookmarks.self))
     }
 
     private func open() throws -> JSONValue {
-        let rules = try RowRules(with, zones: context.zones)
+        let rules = try RowRules(with, environment: context.feelEnvironment)
         let source = RowSource(try QueryReader(with, isLoaded: false, context), trims: false).following(rules.schema)
         try source.expect(rules.schema, isStrict: true)
         rules.view = (source.reader as? QueryReader)?.view

@@ -24,7 +24,7 @@ struct GroupedRows {
         let own = JSONValue(members: [
             "where": group["where"] ?? .null, "map": group["map"] ?? .null, "variables": variables ?? .null,
         ])
-        rules = try RowRules(JobArguments(own, path: "with.group"), zones: context.zones)
+        rules = try RowRules(JobArguments(own, path: "with.group"), environment: context.feelEnvironment)
         rules.type = type
         try rules.addFunctions(context)
         self.version = version

@@ -1,5 +1,4 @@
 import FEEL
-import Glibc
 import JSON
 import JobKit
 import Rows
@@ -65,7 +64,7 @@ struct Refusals {
         var names = answer.members.map { ($0.key, FEELValue(json: $0.value)) }
         if expression.variableNames.contains("sent") { names.append(("sent", FEELValue(json: .array(sent)))) }
         let scope = FEELContext(variables.filter { variable in !names.contains { $0.0 == variable.0 } } + names)
-        let environment = FEELEnvironment(nowEpochMilliseconds: Int64(time(nil)) * 1_000, timeZoneRules: context.zones)
+        let environment = context.feelEnvironment
         do {
             return try expression.evaluate(scope, environment: environment)
         } catch {

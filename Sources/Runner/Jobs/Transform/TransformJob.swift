@@ -42,7 +42,11 @@ struct TransformJob {
     {
         if with["expression"] != nil { try with.allowOnly(["expression", "variables"]) }
         let compiled = try decision?.compile()
-        rules = try RowRules(with, zones: context.zones, decision: compiled.map { RowDecision($0, in: $1) })
+        rules = try RowRules(
+            with,
+            environment: context.feelEnvironment,
+            decision: compiled.map { RowDecision($0, in: $1) }
+        )
         (self.with, self.context, decisionVersion, self.type) = (with, context, decision?.version, type)
         let lookups = try with.object("lookup")
         for name in lookups?.members.map(\.key) ?? [] {
@@ -133,7 +137,7 @@ struct TransformJob {
     /// Reads all rows of a lookup. One that is bad fails the job, since skipping it would change other rows.
     private func load(_ arguments: JobArguments, named name: String) throws -> Lookup {
         do {
-            let own = try RowRules(arguments, zones: context.zones)
+            let own = try RowRules(arguments, environment: context.feelEnvironment)
             let source = try openSource(of: arguments, named: "with.lookup.\(name)", for: own)
             source.isLookup = true
             let lookup = try Lookup(name, arguments, store: LookupStore())

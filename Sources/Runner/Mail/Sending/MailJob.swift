@@ -109,7 +109,7 @@ package struct MailJob: Sendable {
         let file = try context.files.source(path, isReadAgain: true)
         let bytes = try file.piece(at: 0, limit: Template.byteLimit + 1, context.attempt)
         return try Template(bytes: bytes, name: file.name, escaping: escaping)
-            .render(with["data"] ?? .object(JSONObject()), formats: TemplateFormats(with, zones: context.zones))
+            .render(with["data"] ?? .object(JSONObject()), formats: TemplateFormats(with, context))
     }
 
     private func attachment(_ value: JSONValue) throws -> OutgoingMail.Attachment {

@@ -1,5 +1,4 @@
 package import FEEL
-import Glibc
 import JSON
 package import JobKit
 
@@ -38,7 +37,7 @@ package final class RowRules {
     private let typed = Row()
     private let mapped = Row()
 
-    package init(_ with: JobArguments, zones: any TimeZoneRules, decision: RowDecision? = nil) throws {
+    package init(_ with: JobArguments, environment: FEELEnvironment, decision: RowDecision? = nil) throws {
         schema = try RowSchema(with)
         checks = schema.fields.compactMap { field in field.check.map { (field, RowFormula($0)) } }
         condition = try with.expression("where").map { RowFormula($0, isCondition: true) }
@@ -51,7 +50,7 @@ package final class RowRules {
         decidesFirst = condition?.expression.variableNames.contains(RowDecision.variable) == true
         let variables = with["variables"]?.objectValue?.members ?? []
         scope = RowScope(FEELContext(variables.map { ($0.key, FEELValue(json: $0.value)) }))
-        scope.environment = FEELEnvironment(nowEpochMilliseconds: Int64(time(nil)) * 1_000, timeZoneRules: zones)
+        scope.environment = environment
         let owners =
             [([String](), with["schema"])]
             + (with["lookup"]?.objectValue?.members ?? []).map { ([$0.key], $0.value.objectValue?["schema"]) }

@@ -36,7 +36,7 @@ package final class ColumnFormats {
             throw JobFailure.invalid("A workbook is shown in the locale of its reader. Remove 'with.to.locale'")
         }
         let localeName = try to.text("locale") ?? FormatLocale.defaultName
-        let zone = try to.text("timeZone") ?? (isForWorkbook ? context.attempt.origin.timeZone : nil)
+        let zone = try to.text("timeZone") ?? context.attempt.origin.timeZone
         if let zone, context.zones.offsetSeconds(zone: zone, utcEpochSeconds: 0) == nil {
             throw JobFailure.invalid("The time zone \(quoted(zone)) is unknown. Use one like Europe/Berlin")
         }

@@ -29,7 +29,7 @@ extension UpgradeTopic {
             found.append((untakenMessages, ""))
         }
         if definition.member("event")?.member("filter") != nil { found.append((failedFilter, "")) }
-        return found + findings(ofSource: definition)
+        return found + findings(ofSource: definition) + findings(ofArrivals: definition)
     }
 
     private static func findings(ofSource definition: JSONValue) -> [Finding] {
@@ -60,6 +60,45 @@ extension UpgradeTopic {
         "trigger-message-order",
         "The runs of one message key, MQTT topic or watched table wait for each other, also at an incident.",
         remedy: "Set 'overlap: allow' if their order does not matter."
+    )
+
+    private static func findings(ofArrivals definition: JSONValue) -> [Finding] {
+        var found: [Finding] = []
+        let isTimed = ["cron", "every", "at"].contains { definition.member($0) != nil }
+        let isUnset = { (name: String) in definition.member(name) == nil }
+        if isTimed, definition.text("timeZone") != "UTC" { found.append((zone, "")) }
+        if isTimed, isUnset("overlap") || isUnset("misfire") && isUnset("catchUpWithin") { found.append((times, "")) }
+        if isUnset("overlap"), !["file", "object", "message"].allSatisfy(isUnset) { found.append((order, "")) }
+        if let file = definition.member("file"), file.text("deduplicateBy") != "content" {
+            found.append((olderFile, ""))
+        } else if definition.member("object")?.text("deduplicateBy") == "nameAndContent" {
+            found.append((olderFile, ""))
+        }
+        return found
+    }
+
+    private static let zone = DefaultChange(
+        "schedule-zone",
+        "A bundle without a 'timeZone' takes its schedule's, and 'schedule.scheduledAt' has that offset.",
+        remedy: "Remove code that corrects the day, or give the bundle 'timeZone: UTC'."
+    )
+
+    private static let times = DefaultChange(
+        "schedule-times",
+        "Overlapping times queue, the latest missed time runs however late, and earlier ones become dead letters.",
+        remedy: "To leave them out, set 'overlap: skip' and 'misfire: last'."
+    )
+
+    private static let order = DefaultChange(
+        "trigger-order",
+        "Deliveries of one name or correlation key run one after the other.",
+        remedy: "To run them side by side, set 'overlap: allow'."
+    )
+
+    private static let olderFile = DefaultChange(
+        "trigger-older-file",
+        "A file is a duplicate only of the latest of its name, so an older one that is sent again runs.",
+        remedy: "To skip it, set 'deduplicateBy: content'."
     )
 
     private static let unknownVariables = DefaultChange(

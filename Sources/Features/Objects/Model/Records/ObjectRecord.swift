@@ -183,9 +183,17 @@ extension Transaction {
     func supersede(_ latest: ObjectRecord?, in collection: CollectionRecord) throws -> Int64 {
         guard let latest else { return 1 }
         try emit(ObjectSuperseded(key: latest.key))
-        while let oldest = try state.versions(of: latest.name, limit: 1).first,
-            oldest.version <= latest.version + 1 - collection.keepVersions
-        { try remove(oldest) }
+        // From both ends, so that a long backlog of held versions is not read each time.
+        for isReversed in [false, true] {
+            let surplus = Scan<ObjectRecord>(
+                index: ObjectRecord.byName,
+                prefix: latest.name.values,
+                through: latest.version + 1 - collection.keepVersions,
+                isReversed: isReversed,
+                limit: 1
+            )
+            while let old = try state.scan(surplus).first, try !isHeld(old) { try remove(old) }
+        }
         return latest.version + 1
     }
 }

@@ -110,9 +110,10 @@ struct Expressions: EnginePart, EmitsEvents, UsesTransaction, UsesOutputCollecti
                 tenantID: active.instance.record.tenantID,
                 overlay: overlay
             )
+            let zone = try scheduleZone(for: source, in: active)
             let result: FEELResult
             do {
-                result = try run(parsed, lookup, findsDoubts: active.model.isBundle)
+                result = try run(parsed, lookup, findsDoubts: active.model.isBundle, zone: zone)
             } catch {
                 throw StepFailure(type: .extractValue, message: "The expression '\(source)' was stopped: \(error)")
             }
@@ -237,9 +238,12 @@ struct Expressions: EnginePart, EmitsEvents, UsesTransaction, UsesOutputCollecti
     }
 
     /// Evaluates, and counts the steps that it takes; one that a limit stops has taken all there are.
-    func run(_ expression: FEELExpression, _ scope: some FEELScope, findsDoubts: Bool = false) throws -> FEELResult {
+    func run(_ expression: FEELExpression, _ scope: some FEELScope, findsDoubts: Bool = false, zone: String? = nil)
+        throws -> FEELResult
+    {
         var settings = expressionEnvironment(expression.usesRandomness)
         settings.findsDoubts = findsDoubts
+        settings.clockZone = zone
         do {
             let result = try expression.evaluate(scope, environment: settings)
             charge(expressionSteps: result.steps)

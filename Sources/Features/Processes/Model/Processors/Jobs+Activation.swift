@@ -128,7 +128,8 @@ extension Jobs {
         command: Command.ActivateJobs
     ) throws -> Answer.ActivatedJob {
         let definition = try process(record.definitionKey).definition
-        let headers = try jobBranches.adding(to: JobForwarding.headers(record.headers(of: job), of: job), of: job)
+        let zoned = try expressions.addingScheduleZone(to: record.headers(of: job), of: job, in: record)
+        let headers = try jobBranches.adding(to: JobForwarding.headers(zoned, of: job), of: job)
         return Answer.ActivatedJob(
             key: job.key,
             type: job.type,

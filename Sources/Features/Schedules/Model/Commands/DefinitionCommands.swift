@@ -80,6 +80,7 @@ package struct SaveSchedule: ScheduleCommand {
             if schedule.progress.state != .broken || !hadTimes { schedule.progress.settled = transaction.now.seconds }
         }
         schedule.progress.isRemoved = nil
+        if schedule.progress.folder == nil { schedule.progress.folderDueAt = nil }
         try schedule.setObstacle(nil)
         try schedule.replace(by: row)
         try schedule.authorizeLaterRuns()

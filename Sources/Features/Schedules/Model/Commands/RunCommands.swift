@@ -171,6 +171,8 @@ package struct BackfillSchedule: ScheduleCommand {
                     + "Start from that time, or run them anyway with --force, which needs feature level 6"
             )
         }
+        let ids = Set(wanted.map(\.runID))
+        for letter in try schedule.deadLetters() where ids.contains(letter.runID) { try schedule.discard(letter) }
         for var run in wanted {
             run.startedBy = transaction.caller
             try schedule.enqueue(run)

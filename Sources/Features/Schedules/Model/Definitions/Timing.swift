@@ -40,6 +40,18 @@ struct Timing: Hashable {
     let startsAt: Moment?
     let endsAt: Moment?
 
+    /// Whether two of its times are less than an hour apart.
+    var isFrequent: Bool {
+        switch rule {
+        case .cron(let cron):
+            // Every hour that has times has the same ones.
+            guard let first = cron.next(after: -1), let second = cron.next(after: first) else { return false }
+            return second - first < 3_600
+        case .every(let seconds): return seconds < 3_600
+        case .once: return false
+        }
+    }
+
     /// Nil for a definition that has none of the rules.
     init?(_ given: Properties) throws(Rejection) {
         if let cron = try given.value("cron", CronRule.expectation, CronRule.init) {
@@ -82,7 +94,8 @@ struct Misfire {
 
     let policy: Policy
     let lateAfter: Int64
-    let within: Int64
+    /// Nil unless the user has set a policy: the latest instant then runs however late.
+    let within: Int64?
     private let limit: Int
 
     init(_ given: Properties) throws(Rejection) {
@@ -91,12 +104,13 @@ struct Misfire {
         try given.refuse(["catchUpLimit"], unless: policy == .all, needing: "the misfire policy 'all'")
         lateAfter = try given.seconds("lateAfter", atMost: Self.reach) ?? 60
         let longest = try given.seconds("catchUpWithin", atMost: 366 * Zone.day) ?? Zone.day
-        within = policy == .none ? lateAfter : max(lateAfter, longest)
+        let isSet = given["misfire"] != nil || given["catchUpWithin"] != nil
+        within = !isSet ? nil : policy == .none ? lateAfter : max(lateAfter, longest)
         limit = policy == .all ? Int(try given.integer("catchUpLimit", in: 1...Self.reach) ?? 10) : 1
     }
 
     /// The first of the instants of an outage that still runs; all after it do, too.
     func firstToRun(of due: [Occurrence], at present: Int64) -> Int64? {
-        due.filter { $0.skipReason == nil }.suffix(limit).first { present - $0.time <= within }?.time
+        due.filter { $0.skipReason == nil }.suffix(limit).first { present - $0.time <= within ?? .max }?.time
     }
 }

@@ -20,18 +20,23 @@ package struct DeliveryRecord: Hashable, Sendable {
     var expiresAt: GroupTime = 0
     /// A digest of the event, unless its id alone identifies it.
     var content: String?
+    /// A hash of the name of its file or object.
+    var nameHash: String?
+    /// Of a claimed file: the hash of its content. Of a remote one: its time.
+    var stamp: String?
 }
 
 extension DeliveryRecord: Record {
     static let identified = Index("schedule_delivery_id", ["scheduleKey", "runId"])
     static let claimed = Index("schedule_delivery_claim", ["claim"], where: .isPresent("claim"))
+    static let named = Index("schedule_delivery_name", ["scheduleKey", "nameHash"], where: .isPresent("nameHash"))
     static let expiry = Index("schedule_delivery_expiry", ["expiresAt"])
 
     package static let table = Table(
         number: 153,
         name: "schedule_delivery",
         key: ["runKey"],
-        indexes: [identified, claimed, expiry]
+        indexes: [identified, claimed, expiry, named]
     )
     package static let blank = DeliveryRecord()
     package var id: Key { key }
@@ -45,6 +50,8 @@ extension DeliveryRecord: Record {
         try visitor.field("repeatsUntil", &repeatsUntil)
         try visitor.field("expiresAt", &expiresAt)
         try visitor.field("content", &content, since: 6)
+        try visitor.field("nameHash", &nameHash, since: 6)
+        try visitor.field("stamp", &stamp, since: 6)
     }
 }
 

@@ -167,6 +167,7 @@ extension View {
             ViewField("changeDate", .date),
             ViewField("definition", .json, in: .item),
             ViewField("deadLetters", .integer, isAdded: true),
+            ViewField("folder", .string, isAdded: true),
         ],
         isAllInFirstGroup: true
     )

@@ -1,4 +1,5 @@
 import Identifiers
+import Objects
 import Records
 import StateMachine
 
@@ -37,9 +38,15 @@ extension LiveSchedule {
     /// Ends a run that could not start, and keeps its event.
     func fail(_ run: RunRecord, because refusal: String) throws {
         let reason = String(refusal.unicodeScalars.prefix(500))
-        guard run.cause.isEvent, !run.variables.isEmpty else {
+        guard run.cause.isEvent ? !run.variables.isEmpty : keepsTime(of: run) && !isFullOfLetters else {
             return try end(run, as: .failed, reason: reason)
         }
+        try keep(run, because: reason)
+        try end(run, as: .failed, reason: reason)
+    }
+
+    /// Writes the dead letter of a run.
+    func keep(_ run: RunRecord, because reason: String) throws {
         let letter = TriggerLetterRecord(
             key: run.key,
             scheduleKey: row.key,
@@ -51,12 +58,11 @@ extension LiveSchedule {
             failure: reason,
             eventTime: run.scheduledAt,
             failedAt: now,
-            variables: run.variables,
+            variables: run.variables.isEmpty ? Array("{}".utf8) : run.variables,
             startedBy: run.startedBy
         )
         try transaction.emit(TriggerLetterKept(letter))
         progress.deadLetters.adjust(by: 1)
-        try end(run, as: .failed, reason: reason)
     }
 
     /// Queues its run again, ahead of later events and whatever `maxQueued` says.
@@ -73,6 +79,7 @@ extension LiveSchedule {
         try transaction.emit(TriggerLetterDiscarded(letter.key))
         uncount(letter)
         try endTurn(letter.key)
+        try transaction.releaseObjects(of: letter.key)
         guard let delivery = try state.rows(DeliveryRecord.self).get(letter.key) else { return }
         if delivery.claim != nil {
             try settleClaim(delivery, as: .failed)

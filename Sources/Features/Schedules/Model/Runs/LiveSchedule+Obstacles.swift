@@ -6,7 +6,7 @@ import StateMachine
 extension LiveSchedule {
     /// Milliseconds until a stopped queue is tried again.
     static let obstacleRetry: Int64 = 5_000
-    private static let quotaObstacle = "its events wait for room in the quota of its tenant"
+    static let quotaObstacle = "its events wait for room in the quota of its tenant"
 
     /// Whether the first run of the queue has to stay there. If not, it has taken its room in the tenant's quota.
     func isStopped(before run: RunRecord) throws -> Bool {
@@ -48,17 +48,5 @@ extension LiveSchedule {
         // The obstacle has hidden the state and the reason.
         progress.state = .active
         try replan()
-    }
-
-    /// A removal or an obstacle says more than whatever its times, its folder or its watch have to say.
-    func showCondition() {
-        guard progress.state != .paused else { return }
-        if progress.isRemoved == true {
-            progress.state = .finished
-            progress.reason = "it is deleted, and stays until its events have started"
-        }
-        guard let obstacle = progress.obstacle else { return }
-        progress.reason = obstacle
-        if obstacle != Self.quotaObstacle { progress.state = .broken }
     }
 }

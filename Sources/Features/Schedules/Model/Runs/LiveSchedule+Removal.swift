@@ -1,5 +1,7 @@
 import Identifiers
+import Objects
 import Records
+import Runners
 import StateMachine
 import Subscriptions
 
@@ -12,16 +14,37 @@ extension LiveSchedule {
         get throws { try transaction.subscription(ofSchedule: row.name, tenantID: row.tenantID) != nil }
     }
 
-    /// Whether another group may still reject one of its events.
-    private var hasEventInTransit: Bool {
-        get throws { try state.runs(RunRecord.running, of: row.key).contains { !$0.variables.isEmpty } }
+    /// Whether another group may still reject one of its events, or a run may still read its file or object.
+    private var hasEventInUse: Bool {
+        get throws {
+            try state.runs(RunRecord.running, of: row.key).contains { run in
+                try !run.variables.isEmpty || transaction.holdsObjects(run.key)
+                    || state.rows(DeliveryRecord.self).get(run.key)?.claim != nil
+            }
+        }
+    }
+
+    /// Whether it has a change table, which no other trigger reads.
+    private var capturesChanges: Bool {
+        get throws {
+            try transaction.featureLevel >= 6 && watch?.epoch ?? 0 > 0 && (try? definition)?.trigger is DatabaseTrigger
+        }
+    }
+
+    /// The watcher of a deleted trigger saves a cursor once it has delivered the changes that were waiting.
+    func endDrainedWatch() throws {
+        guard progress.isRemoved == true, let watch = try watch,
+            try state.rows(WatchCursorRecord.self).get(row.key) != nil
+                || state.connection(watch.connection, tenantID: row.tenantID) == nil
+        else { return }
+        try removeWatch()
     }
 
     /// Whether it is deleted, and nothing is left that it has to start.
     var isDrained: Bool {
         get throws {
             guard progress.isRemoved == true, progress.queued == 0, progress.deadLetters == nil else { return false }
-            return try !hasSubscription && !hasEventInTransit
+            return try !hasSubscription && !hasEventInUse && watch == nil
         }
     }
 
@@ -33,10 +56,16 @@ extension LiveSchedule {
         if let reason = try reasonToStay(queued: queued) {
             throw Rejection(.invalidState, "'\(row.name)' \(reason), or delete it with --discard-unread")
         }
-        guard try !queued.isEmpty || hasSubscription || hasEventInTransit else {
+        guard try !queued.isEmpty || hasSubscription || hasEventInUse || capturesChanges else {
             return try remove()
         }
-        try removeWatch()
+        if try !capturesChanges {
+            try removeWatch()
+        } else if progress.isRemoved == nil, var watch = try watch, watch.holder != nil {
+            // Its next holder is told of the end.
+            watch.state = .revoked
+            try settle(watch)
+        }
         try removeExpectation()
         try subscribe(for: nil)
         var changed = row
@@ -51,6 +80,9 @@ extension LiveSchedule {
     /// - Returns: what it has that would not start, and what to do about it.
     private func reasonToStay(queued: [RunRecord]) throws -> String? {
         if let count = progress.deadLetters { return "has dead letters: \(count). Replay or discard them first" }
+        if progress.state == .paused, try capturesChanges {
+            return "is paused, and changes may wait in its database. Resume it first"
+        }
         guard let first = queued.first else { return nil }
         let events = "has queued events: \(queued.count)"
         if progress.state == .paused { return "is paused, and \(events). Resume it first" }
@@ -67,6 +99,7 @@ extension LiveSchedule {
         for letter in try deadLetters() { try discard(letter) }
         for run in try state.runs(RunRecord.identified, of: row.key) {
             try forgetRemote(run)
+            if !run.state.isOver { try transaction.releaseObjects(of: run.key) }
             try transaction.emit(RunRemoved(run.key))
         }
         try removeTurns()

@@ -42,9 +42,6 @@ extension LiveSchedule {
             return
         }
         guard let plan = found else {
-            if row.source == WebhookTrigger.kind, row.secret.isEmpty {
-                progress.reason = "it takes nothing until it has a secret: run 'thalweg schedules secret \(row.name)'"
-            }
             if let watch = try watch { try settle(watch) }
             return
         }
@@ -115,18 +112,17 @@ extension LiveSchedule {
 
     private func catchUp(_ plan: Plan) throws {
         let (due, hasMore) = walk(plan, through: plan.present)
-        let reason = "it was not fired in time"
         if hasMore {
             // The newest ones may still run. The next command examines them again, together with later ones.
-            let horizon = plan.present - plan.misfire.within - Misfire.reach
+            let horizon = plan.present - (plan.misfire.within ?? spanOfLatest(plan)) - Misfire.reach
             let isAncient = due[due.count - 1].end < horizon
             let old = isAncient ? due : due.dropLast(Int(Misfire.reach) + 1)
-            try leaveOut(old, as: .missed, reason: reason, hasMore: isAncient)
+            try miss(old, hasMore: isAncient)
             progress.settled = isAncient ? horizon : old[old.count - 1].end
             return
         }
         let first = plan.misfire.firstToRun(of: due, at: plan.present) ?? .max
-        try leaveOut(due.filter { $0.time < first }, as: .missed, reason: reason, hasMore: false)
+        try miss(due.filter { $0.time < first }, hasMore: false)
         for occurrence in due where occurrence.time >= first {
             let isLate = plan.present - occurrence.time > plan.misfire.lateAfter
             try take(occurrence, cause: isLate ? .catchUp : .time, queues: plan.misfire.policy == .all)
@@ -140,7 +136,63 @@ extension LiveSchedule {
         if let reason = occurrence.skipReason { return try leaveOut(run, as: .skipped, reason: reason) }
         // A back-fill may have come first.
         guard try !has(run) else { return }
-        if queues, progress.queued < RunLimits.most { try enqueue(run) } else { try admit(run) }
+        let definition = try self.definition
+        let hasQueue = progress.queued < RunLimits.most
+        if queues && hasQueue {
+            try enqueue(run)
+        } else if definition.setsOverlap {
+            try admit(run)
+        } else if definition.timing?.isFrequent == true {
+            try merge(run)
+        } else if hasQueue {
+            try enqueue(run)
+        } else {
+            _ = try setAside(run, because: "the queue is full")
+        }
+    }
+
+    /// One run waits, for the latest time. The times that it replaces are skipped.
+    private func merge(_ run: RunRecord) throws {
+        let last = try state.rows(RunRecord.self).scan(RunRecord.queued, [.key(row.key)], isReversed: true, limit: 1)
+        guard let waiting = last.first, waiting.cause == .time || waiting.cause == .catchUp else {
+            try enqueue(run)
+            return
+        }
+        var merged = run
+        merged.key = waiting.key
+        try transaction.emit(RunSaved(merged))
+        // The alarm about skipped runs looks for this reason.
+        try leaveOut(waiting, as: .skipped, reason: "an earlier run has not ended")
+    }
+
+    /// Whether a scheduled time that does not start becomes a dead letter.
+    func keepsTime(of run: RunRecord) -> Bool {
+        guard run.cause == .time || run.cause == .catchUp, let definition = try? definition else { return false }
+        return definition.timing?.isFrequent == false && definition.misfire.within == nil
+    }
+
+    private func miss(_ occurrences: [Occurrence], hasMore: Bool) throws {
+        let reason = "it was not fired in time"
+        try leaveOut(occurrences, as: .missed, reason: reason, hasMore: hasMore)
+        for occurrence in occurrences where occurrence.skipReason == nil {
+            var run = run(at: occurrence, cause: .catchUp)
+            guard keepsTime(of: run), !isFullOfLetters else { return }
+            guard try !has(run) else { continue }
+            run.key = transaction.newKey()
+            try keep(run, because: reason)
+            transaction.work += 1
+        }
+    }
+
+    /// Seconds before the present within which the latest instant that can run lies.
+    private func spanOfLatest(_ plan: Plan) -> Int64 {
+        var span = Zone.day
+        while plan.present - span > progress.settled {
+            let found = plan.timetable.occurrences(after: plan.present - span, through: plan.present, limit: 50).found
+            if found.contains(where: { $0.skipReason == nil }) { break }
+            span *= 2
+        }
+        return span
     }
 
     /// One row for those of these instants that would have run.

@@ -34,13 +34,32 @@ extension LiveSchedule {
         return size > limit ? "the \(noun) has more than \(limit) bytes" : nil
     }
 
-    /// Whether its event is a duplicate. A file whose run did not complete may be delivered again.
-    func isRepetition(_ run: RunRecord) throws -> Bool {
-        let values: [IndexValue] = [.key(row.key), .text(run.runID)]
-        let rows = state.rows(DeliveryRecord.self)
-        guard let last = try rows.scan(DeliveryRecord.identified, values, isReversed: true, limit: 1).first else {
-            return false
+    /// The last delivery with this id.
+    ///
+    /// - Parameter name: of a file or object. It repeats only the latest of that name, since any other would change
+    ///   what that one has done.
+    func lastDelivery(_ id: String, latestOf name: String? = nil) throws -> DeliveryRecord? {
+        func last(_ index: Index, _ text: String) throws -> DeliveryRecord? {
+            try state.rows(DeliveryRecord.self).scan(index, [.key(row.key), .text(text)], isReversed: true, limit: 1)
+                .first
         }
+        guard let found = try last(DeliveryRecord.identified, id) else { return nil }
+        let latest = try name.flatMap { try last(DeliveryRecord.named, Self.hash($0)) }
+        return latest?.key ?? found.key > found.key ? nil : found
+    }
+
+    /// A delivery that has no row yet.
+    func delivery(_ key: Key, id: String, name: String? = nil, stamp: String? = nil) -> DeliveryRecord {
+        var delivery = DeliveryRecord(key: key, scheduleKey: row.key, runID: id)
+        guard transaction.featureLevel >= 6 else { return delivery }
+        delivery.nameHash = name.map(Self.hash)
+        delivery.stamp = stamp
+        return delivery
+    }
+
+    /// Whether its event is a duplicate. A file whose run did not complete may be delivered again.
+    func isRepetition(_ run: RunRecord, latestOf name: String? = nil) throws -> Bool {
+        guard let last = try lastDelivery(run.runID, latestOf: name) else { return false }
         if last.claim != nil, last.outcome != .completed {
             // A file that has failed may be running again.
             return try last.outcome == nil || state.rows(RunRecord.self).get(last.key)?.state == .running
@@ -53,13 +72,11 @@ extension LiveSchedule {
     /// - Parameter seconds: for how long.
     /// - Returns: the key of the run, unless it is skipped.
     @discardableResult
-    func deliver(_ run: RunRecord, remembering seconds: Int64, claim: String? = nil, orderKey: String? = nil) throws
-        -> Key?
-    {
+    func deliver(_ run: RunRecord, remembering seconds: Int64, orderKey: String? = nil) throws -> Key? {
         let key = try admit(run, orderKey: orderKey)
-        var delivery = DeliveryRecord(key: key ?? transaction.newKey(), scheduleKey: row.key, runID: run.runID)
-        (delivery.claim, delivery.repeatsUntil) = (claim, now + seconds * 1_000)
-        delivery.expiresAt = claim == nil ? delivery.repeatsUntil : now + DeliveryRecord.longestMemory * 1_000
+        var delivery = delivery(key ?? transaction.newKey(), id: run.runID, name: run.cause == .object ? orderKey : nil)
+        delivery.repeatsUntil = now + seconds * 1_000
+        delivery.expiresAt = delivery.repeatsUntil
         try transaction.emit(DeliverySaved(delivery))
         return key
     }
@@ -67,8 +84,8 @@ extension LiveSchedule {
     /// For senders that cannot retry. An event that is neither queued nor kept is not remembered.
     ///
     /// - Parameter seconds: nil for an event that cannot be repeated.
-    func admit(_ run: RunRecord, remembering seconds: Int64?, orderKey: String?) throws {
-        if try seconds != nil && isRepetition(run) {
+    func admit(_ run: RunRecord, remembering seconds: Int64?, orderKey: String?, latestOf name: String? = nil) throws {
+        if try seconds != nil && isRepetition(run, latestOf: name) {
             try noteRepetition(run)
         } else if let seconds, try hasRoom || keepsSurplus {
             try deliver(run, remembering: seconds, orderKey: orderKey)
@@ -85,7 +102,7 @@ extension LiveSchedule {
         return Rejection(.invalidState, "'\(row.name)' \(reason); try again later")
     }
 
-    /// Lets the node that has claimed a file move it.
+    /// Lets the node that has claimed a file move it. A remote file may be uploaded again after a failure.
     func settleClaim(_ claim: DeliveryRecord, as outcome: RunState) throws {
         var delivery = claim
         delivery.outcome = outcome
@@ -98,7 +115,7 @@ extension LiveSchedule {
         // A dead letter may still start, so its file stays in place and its repetition is a duplicate.
         let isKept = try run.state == .failed && state.isDeadLetter(run.key)
         if run.cause == .file, !isKept, let delivery = try state.rows(DeliveryRecord.self).get(run.key),
-            delivery.claim != nil, delivery.outcome != .completed
+            delivery.claim != nil || delivery.stamp != nil && run.state != .completed, delivery.outcome != .completed
         {
             try settleClaim(delivery, as: run.state)
         }

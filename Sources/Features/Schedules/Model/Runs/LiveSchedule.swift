@@ -1,5 +1,5 @@
 import Identifiers
-import JSON
+import Objects
 import Records
 import StateMachine
 
@@ -37,8 +37,9 @@ final class LiveSchedule {
         mustEvict = false
         let goesOn = try canGoOn
         if !goesOn { try setObstacle(nil) }
-        showCondition()
-        var times = [progress.wakesAt]
+        try endDrainedWatch()
+        try showCondition(goesOn: goesOn)
+        var times = [progress.wakesAt, folderWakesAt]
         if progress.obstacle != nil {
             times += [progress.dueAt, now + Self.obstacleRetry]
         } else if try goesOn || isDrained {
@@ -178,6 +179,7 @@ final class LiveSchedule {
         progress.queued += 1
         progress.lastRun = run.key
         try takeTurn(run.key, orderKey: orderKey)
+        try transaction.holdObjects(namedIn: run.variables, cause: run.cause, tenantID: row.tenantID, for: run.key)
         return run
     }
 
@@ -305,6 +307,7 @@ final class LiveSchedule {
 
     /// Ends a run that waits or runs.
     func end(_ run: RunRecord, as outcome: RunState, reason: String? = nil) throws {
+        let outcome = outcome == .completed && run.reason == Self.changedFile ? .failed : outcome
         if run.state == .queued { progress.queued -= 1 } else { progress.running -= 1 }
         progress.over += 1
         mustEvict = true
@@ -313,7 +316,9 @@ final class LiveSchedule {
         freePlace(of: &run)
         (run.state, run.reason, run.endedAt, run.variables) = (outcome, reason ?? run.reason, now, [])
         try transaction.emit(RunSaved(run))
-        try endTurn(run.key, isKept: outcome == .failed && state.isDeadLetter(run.key))
+        let isKept = try outcome == .failed && state.isDeadLetter(run.key)
+        try endTurn(run.key, isKept: isKept)
+        if run.cause.isEvent, !isKept { try transaction.releaseObjects(of: run.key) }
         if outcome == .completed { try noteSuccess() }
         try announceEnd(of: run)
     }
@@ -327,47 +332,6 @@ final class LiveSchedule {
         row = try state.rows(ScheduleRecord.self).get(row.key) ?? row
         progress = row.progress
         return value
-    }
-
-    /// Checks the process's own rules for a caller who starts this run.
-    func authorize(_ order: StartOrder) throws {
-        try transaction.runtime(Scheduler.self).engine.authorize(order, unknown: [], cancels: false, in: transaction)
-    }
-
-    /// The same for a caller who decides about runs to come. Those start unchecked.
-    func authorizeLaterRuns() throws {
-        guard transaction.access != nil, try definition.publication == nil else { return }
-        let order = try order(for: run("", cause: .manual, at: now))
-        let unknown: Set<String> = [ScheduleDefinition.runVariable, Triggers.variable]
-        try transaction.runtime(Scheduler.self).engine
-            .authorize(order, unknown: unknown, cancels: row.limits.cancelsOthers, in: transaction)
-    }
-
-    func order(for run: RunRecord) throws -> StartOrder {
-        let definition = try self.definition
-        var variables = definition.variables
-        let own = try? JSONParser.parse(run.variables, limits: JSONLimits(depth: JSONLimits.deepest))
-        for member in own?.objectValue?.members ?? [] {
-            variables.set(member.key, member.value)
-        }
-        let about = JSONValue(members: [
-            "name": .string(row.name), "runId": .string(run.runID), "cause": .string(run.cause.word),
-            "scheduledAt": .string(Zone.text(ofUTC: run.scheduledAt.seconds)),
-        ])
-        variables.set(ScheduleDefinition.runVariable, about)
-        return StartOrder(
-            processID: row.processID,
-            version: definition.version,
-            tenantID: row.tenantID,
-            businessID: run.runID,
-            tag: StartOrder.tagPrefix + row.name,
-            variables: variables.members.map { .init(name: $0.key, value: storedText(of: $0.value)) },
-            startedBy: run.startedBy
-        )
-    }
-
-    private func storedText(of value: JSONValue) -> [UInt8] {
-        CanonicalJSON.textKeepingPoints(value.serialized()[...])
     }
 }
 

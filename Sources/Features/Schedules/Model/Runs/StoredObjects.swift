@@ -1,3 +1,4 @@
+import Identifiers
 import Objects
 import StateMachine
 
@@ -14,5 +15,19 @@ extension Scheduler {
         (object.contentType, object.contentHash) = (row.contentType, row.contentHash)
         (object.isNew, object.formerName) = (arrival.isNew, arrival.formerName)
         try objectStored(object, tenantID: row.name.tenantID, in: transaction)
+    }
+}
+
+extension Transaction {
+    /// Keeps the versions that the variables of a run or dead letter name, as `object://…?version=3&key=7`.
+    func holdObjects(namedIn variables: [UInt8], cause: RunCause, tenantID: String, for run: Key) throws {
+        // These bring only what their senders have written.
+        guard featureLevel >= 6, cause.isEvent, ![.webhook, .message, .after].contains(cause) else { return }
+        var keys: Set<Int64> = []
+        for part in variables.split(separator: UInt8(ascii: "&")).dropFirst() where part.starts(with: "key=".utf8) {
+            let digits = part.dropFirst("key=".count).prefix(20).prefix { $0 != UInt8(ascii: "\"") }
+            if let key = Int64(String(decoding: digits, as: UTF8.self)) { keys.insert(key) }
+        }
+        for key in keys.sorted() { try hold(object: Key(key), tenantID: tenantID, for: run) }
     }
 }

@@ -41,6 +41,9 @@ struct ObjectTrigger: Trigger {
             && object.formerName?.utf8.starts(with: prefix.utf8) != true
     }
 
+    /// Nil if names do not count.
+    fileprivate func name(of object: StoredObject) -> String? { identity == .content ? nil : object.name }
+
     /// Nil if every version is an event of its own.
     fileprivate func eventID(of object: StoredObject) -> String? {
         identity.map { $0 == .content ? object.contentHash : "\(object.contentHash)/\(object.name)" }
@@ -91,7 +94,8 @@ extension Scheduler {
                 details: details,
                 by: transaction.caller
             )
-            try schedule.admit(run, remembering: id == nil ? nil : definition.memory, orderKey: object.name)
+            let memory = id == nil ? nil : definition.memory
+            try schedule.admit(run, remembering: memory, orderKey: object.name, latestOf: trigger.name(of: object))
             try schedule.save()
         }
     }

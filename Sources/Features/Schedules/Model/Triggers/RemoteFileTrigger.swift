@@ -28,4 +28,6 @@ struct RemoteFileTrigger: WatchedTrigger {
 
     /// The watcher's id is the file's hash, a slash and its name.
     func identity(ofEvent id: String) -> String { files.ignoresNames ? String(id.prefix(64)) : id }
+
+    func fileName(ofEvent id: String) -> String? { String(id.unicodeScalars.dropFirst(65)) }
 }

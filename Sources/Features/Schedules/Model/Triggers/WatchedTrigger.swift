@@ -18,6 +18,8 @@ protocol WatchedTrigger: Trigger {
 
     /// What two events must share to count as one. Default: the watcher's id.
     func identity(ofEvent id: String) -> String
+    /// The name of the event's file, if it has one.
+    func fileName(ofEvent id: String) -> String?
 }
 
 /// The properties that all watched triggers have.
@@ -46,6 +48,7 @@ extension WatchedTrigger {
     var source: String { "\(Self.kind) \(access.connection):\(subject)" }
 
     func identity(ofEvent id: String) -> String { id }
+    func fileName(ofEvent id: String) -> String? { nil }
 
     /// Runners ask for watches by this, and are permitted to as if it were a job type.
     var workType: String { "thalweg:watch-\(watcher)" + (access.label.map { "@" + $0 } ?? "") }

@@ -62,6 +62,7 @@ package struct OpenWatch: HolderCommand {
             "name": .string(row.name), "scheduleKey": .string("\(row.key)"), "tenantId": .string(row.tenantID),
             "processDefinitionId": .string(row.processID), "connection": .string(watch.connection),
             "settings": try JSONParser.parse(row.definition).objectValue?[kind] ?? .null,
+            "isEnding": .bool(row.progress.isRemoved == true),
             "cursor": try cursor.map { try JSONParser.parse($0.value) } ?? .null,
             "savedAt": .int((watch.unheardSince ?? watch.definedAt).rawValue),
         ])

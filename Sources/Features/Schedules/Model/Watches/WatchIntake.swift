@@ -69,20 +69,19 @@ struct WatchIntake {
         let source = watch.idPrefix + trigger.source
         func stored(_ id: String) -> String { Digest.hexadecimal(Digest.of(Array("\(source)\n\(id)".utf8))) }
         if let content = event.content { return try takeUnlessCopy(event, id: stored(event.id), content: content) }
-        func last(_ identity: String) throws -> DeliveryRecord? {
-            let values: [IndexValue] = [.key(schedule.row.key), .text(identity)]
-            return try schedule.state.rows(DeliveryRecord.self)
-                .scan(DeliveryRecord.identified, values, isReversed: true, limit: 1).first
-        }
         let name = trigger.identity(ofEvent: event.id)
         let identity = stored(name)
-        var delivery = try last(identity)
+        let file = trigger.fileName(ofEvent: event.id)
+        var delivery = try schedule.lastDelivery(identity, latestOf: name == event.id ? file : nil)
         // It may have come before `deduplicateBy` was set.
-        if delivery == nil, name != event.id { delivery = try last(stored(event.id)) }
-        let isKnown = delivery.map { $0.repeatsUntil > schedule.now } ?? false
+        if delivery == nil, name != event.id { delivery = try schedule.lastDelivery(stored(event.id)) }
+        // A file whose run did not complete may be uploaded again. Its time tells that from a repeated report.
+        let time = file.flatMap { _ in (try? JSONParser.parse(event.details))?.objectValue?["modified"]?.stringValue }
+        let isKnown =
+            delivery.map { $0.repeatsUntil > schedule.now && ($0.outcome == nil || $0.stamp == time) } ?? false
         if !isKnown {
             guard try hasRoom(for: event) else { return .queueFull }
-            delivery = try admit(event).map { DeliveryRecord(key: $0, scheduleKey: schedule.row.key, runID: identity) }
+            delivery = try admit(event).map { schedule.delivery($0, id: identity, name: file, stamp: time) }
         }
         // An event that keeps coming, like a file that stays where it is, is never forgotten.
         if var delivery, delivery.repeatsUntil < schedule.now + memory * 500 {
@@ -121,8 +120,9 @@ struct WatchIntake {
 
     private func admit(_ event: WatchedItem) throws -> Key? {
         let run = schedule.run(for: event.id, cause: type(of: trigger).cause, details: try checked(event.details))
-        guard let failure = event.failure else { return try schedule.admit(run, orderKey: event.orderKey) }
-        return try schedule.setAside(run, because: failure, orderKey: event.orderKey)
+        let orderKey = event.orderKey ?? trigger.fileName(ofEvent: event.id)
+        guard let failure = event.failure else { return try schedule.admit(run, orderKey: orderKey) }
+        return try schedule.setAside(run, because: failure, orderKey: orderKey)
     }
 
     private func checked(_ json: [UInt8]) throws(Rejection) -> [UInt8] {

@@ -15,7 +15,7 @@ struct PagedFetch {
     let context: JobContext
 
     func run(from start: Fetched, draft: FileDraft?, into result: inout JSONObject) async throws {
-        let environment = FEELEnvironment(nowEpochMilliseconds: Int64(time(nil)) * 1_000, timeZoneRules: context.zones)
+        let environment = context.feelEnvironment
         var paging = paging
         var current = (page: try await read(start, number: 1, isPathKnown: false), url: start.url)
         var isStartCertain = true

@@ -181,6 +181,7 @@ function view(console, schedule) {
         [t('schedules.process'), link(process, linkTo('instances', undefined, { process, state: 'all' }))],
         [t('schedules.next'), schedule.nextRunDate && moment(schedule.nextRunDate, now)],
         [t('schedules.zone'), definition.timeZone],
+        [t('schedules.folder'), schedule.folder && h('code', null, schedule.folder)],
         [t('runcause.WEBHOOK'), definition.webhook && h('code', null, `POST ${webhookPath(schedule)}`)],
         [t('schedules.calendar'), calendar && link(calendar, resources.linkToItem('calendars', calendar, tenantId))],
         [t('column.running'), count(schedule.runningRuns)],

@@ -61,8 +61,8 @@ export const scheduleSettingTexts = {
     ],
     'setting.misfire': ['After an outage', 'Nach einem Ausfall'],
     'meaning.misfire': [
-        'Which missed times still run. By default, the last',
-        'Welche verpassten Termine noch laufen. Vorgabe: der letzte',
+        'Which missed times still run. By default, the last, however late',
+        'Welche verpassten Termine noch laufen. Vorgabe: der letzte, auch verspätet',
     ],
     'setting.jitter': ['Spread', 'Streuung'],
     'meaning.jitter': [
@@ -76,15 +76,15 @@ export const scheduleSettingTexts = {
     ],
     'setting.catchUpWithin': ['Catch up within', 'Nachholen innerhalb von'],
     'meaning.catchUpWithin': [
-        'Older times do not run. By default, one day',
-        'Ältere Termine laufen nicht. Vorgabe: ein Tag',
+        'Older times do not run. With a policy for outages, one day by default',
+        'Ältere Termine laufen nicht. Vorgabe bei einer Regel für Ausfälle: ein Tag',
     ],
     'setting.catchUpLimit': ['Runs to catch up', 'Nachzuholende Läufe'],
     'meaning.catchUpLimit': ['Up to 600. By default, 10', 'Bis zu 600. Vorgabe: 10'],
     'setting.overlap': ['While an earlier run is active', 'Solange ein früherer Lauf aktiv ist'],
     'meaning.overlap': [
-        'By default, skip for set times, and allow for triggers',
-        'Vorgabe: skip bei festen Zeiten, allow bei Auslösern',
+        'By default, times queue, and events run in parallel unless they share a name or key',
+        'Vorgabe: Termine warten, Ereignisse laufen parallel, außer bei gleichem Namen oder Schlüssel',
     ],
     'setting.onFailure': ['After a failed run', 'Nach einem fehlgeschlagenen Lauf'],
     'meaning.onFailure': [

@@ -30,6 +30,7 @@ export const scheduleTexts = {
     ],
     'schedules.add': ['Add a schedule', 'Zeitplan anlegen'],
     'schedules.process': ['Bundle or process', 'Bundle oder Prozess'],
+    'schedules.folder': ['Folder', 'Ordner'],
     'schedules.zone': ['Time zone', 'Zeitzone'],
     'schedules.calendar': ['Calendar', 'Kalender'],
     'schedules.definition': ['Definition', 'Definition'],
