@@ -37,7 +37,7 @@ struct GroupConnections: Sendable {
     /// Receives read errors.
     var damages: DamageMonitor
     /// Keeps the first entries of a group's terms. Blocks briefly.
-    var keepTermStarts: @Sendable (GroupID, [EntryID]) -> Void
+    var keepTimeline: @Sendable (GroupID, Timeline) -> Void
     /// Reports that a replica has stopped for good, because of an old copy of a disk. Blocks.
     var foundOldCopy: @Sendable (OldCopy) -> Void
     /// Reports a fatal error.

@@ -12,7 +12,7 @@ import Synchronization
 struct GroupPublisher {
     /// The feature level that the data folder is known to have.
     private var notedLevel = FeatureLevel.first
-    private var keptTermStart: EntryID?
+    private var keptTimelineEnd: EntryID?
     /// The leader and members that were last published.
     private var known: (leader: NodeID?, members: ClusterConfiguration) = (nil, ClusterConfiguration())
     /// The applied index at which the placement table was last read.
@@ -40,7 +40,7 @@ struct GroupPublisher {
         (self.runner, self.host, self.files) = (runner, host, files)
         (self.connections, self.clock, self.logger) = (connections, clock, logger)
         observers = connections.observers(runner.group)
-        keptTermStart = host.replica.termStarts.last
+        keptTimelineEnd = host.replica.timeline.entries.last
     }
 
     private var replica: Replica { host.replica }
@@ -72,9 +72,9 @@ struct GroupPublisher {
 
     mutating func publish(archivedStep: Int64, damages: UInt64, repairs: UInt64) {
         noteFeatureLevel()
-        if replica.termStarts.last != keptTermStart {
-            keptTermStart = replica.termStarts.last
-            connections.keepTermStarts(runner.group, replica.termStarts)
+        if replica.timeline.entries.last != keptTimelineEnd {
+            keptTimelineEnd = replica.timeline.entries.last
+            connections.keepTimeline(runner.group, replica.timeline)
         }
         notifyObservers()
         let (leader, members) = (replica.leader, replica.latestMembership.configuration)
@@ -94,6 +94,7 @@ struct GroupPublisher {
         let phase = slotMovePhase
         runner.view.withLock { snapshot in
             snapshot.slotMovePhase = phase
+            snapshot.timeline = replica.timeline
             if snapshot.isAsleep, !replica.isAsleep { snapshot.wakingTime = clock.now }
             snapshot.isAsleep = replica.isAsleep
             snapshot.isReady = replica.isReady && !host.isLogFull

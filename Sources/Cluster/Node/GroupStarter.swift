@@ -164,7 +164,8 @@ struct GroupStarter {
             group: opened.group,
             incarnation: opened.incarnation
         )
-        raft.termStarts = TermStartsFile(of: opened.group, in: folder.path).read()
+        raft.datesTerms = true
+        raft.timeline = TimelineFile(of: opened.group, in: folder.path).read()
         GroupStarter.tune(&raft)
         return raft
     }

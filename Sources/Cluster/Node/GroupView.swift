@@ -11,6 +11,8 @@ package struct GroupView: Sendable {
     var holdUp: String?
     package var isLeader = false
     package var term = Term.zero
+    /// Tells whether an entry, such as the last of a backup, belongs to another history.
+    package var timeline = Timeline()
     package var commitIndex = LogIndex.zero
     package var appliedIndex = LogIndex.zero
     /// The last entry that reads on this node can see.

@@ -185,7 +185,7 @@ struct NodeParts: Sendable {
             coordinator: base.groups.coordinator,
             observers: { group in services.compactMap { $0.observer(of: group) } },
             damages: base.damages,
-            keepTermStarts: { if cluster != nil { TermStartsFile(of: $0, in: base.folder.path).write($1) } },
+            keepTimeline: { TimelineFile(of: $0, in: base.folder.path).write($1) },
             foundOldCopy: { cluster?.withdraw(for: $0, base) },
             fail: base.configuration.onFailure
         )

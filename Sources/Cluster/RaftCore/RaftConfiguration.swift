@@ -48,8 +48,10 @@ package struct RaftConfiguration: Sendable {
 
     /// The index the state machine has applied durably; entries up to it are not handed out again.
     package var applied: LogIndex = .zero
-    /// `RaftNode.termStarts` of an earlier run. Some may be missing, but none may be wrong.
-    package var termStarts: [EntryID] = []
+    /// `RaftNode.timeline` of an earlier run.
+    package var timeline = Timeline()
+    /// Whether a term is taken from `RaftNode.date` instead of being counted, so that no copy of a disk repeats one.
+    package var datesTerms = false
 
     /// The size limit of an append request, unless a single entry is larger.
     package var maxMessageBytes: Int = 1 << 20

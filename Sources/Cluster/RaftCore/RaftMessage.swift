@@ -19,6 +19,8 @@ package struct Snapshot: Hashable, Sendable {
     /// What the receiver needs to obtain and install the state: for a small state machine the state itself, for a
     /// large one a manifest whose files travel outside the consensus stream. The core never looks at it.
     package var data: [UInt8]
+    /// In a message: the history up to the snapshot, which its receiver will not see in the log.
+    package var timeline = Timeline()
 
     package init(metadata: SnapshotMetadata = SnapshotMetadata(), data: [UInt8] = []) {
         self.metadata = metadata

@@ -190,7 +190,12 @@ extension RaftNode {
     }
 
     private mutating func becomeCandidate() {
-        self.reset(term: Term(self.term.rawValue + 1))
+        // The founder of a group has no history yet that a copy could repeat.
+        let isFounder = self.members.allVoters == [self.id] && self.term <= Term(1)
+        let isDated = self.configuration.datesTerms && !isFounder
+        self.reset(
+            term: isDated ? self.term.next(at: self.date, random: self.random.next()) : Term(self.term.rawValue + 1)
+        )
         self.vote = self.id
         self.role = .candidate
     }
@@ -223,6 +228,7 @@ extension RaftNode {
         self.sleepState = .awake
         self.drawElectionTimeout()
         self.transferee = nil
+        self.membersAhead = []
         self.tracker.resetVotes()
         let last = self.log.lastIndex
         for position in self.tracker.peers.indices {

@@ -4,18 +4,17 @@ import Identifiers
 /// that, and an old copy cannot know that it is one. But a follower tells a new leader what it has committed, and stops
 /// if that is not in the leader's log (`docs/internals/raft.md`).
 extension RaftNode {
-    package static let termStartLimit = 1_024
-
-    /// Remembers where terms begin, so that entries can be judged after they are compacted away.
-    mutating func noteTermStarts(in committed: [LogEntry]) {
-        guard let first = committed.first, let last = committed.last, last.term > self.notedTerm else { return }
-        var previous = self.log.term(of: first.index.previous) ?? first.term
-        for entry in committed where entry.term > previous {
-            previous = entry.term
-            if entry.term > self.termStarts.last?.term ?? .zero { self.termStarts.append(entry.id) }
+    /// Remembers where terms change, so that entries can be judged after they are compacted away.
+    mutating func extendTimeline(by committed: [LogEntry]) {
+        guard let first = committed.first, committed.last?.term != self.timeline.entries.last?.term else { return }
+        var previous = self.log.term(of: first.index.previous).map { EntryID(term: $0, index: first.index.previous) }
+        for entry in committed {
+            if entry.term != self.timeline.entries.last?.term {
+                if let previous, previous.index > .zero { self.timeline.note(previous) }
+                self.timeline.note(entry.id)
+            }
+            previous = entry.id
         }
-        self.termStarts.removeFirst(max(0, self.termStarts.count - Self.termStartLimit))
-        self.notedTerm = last.term
     }
 
     /// The last committed entry, for a leader that has matched this log only up to an earlier one.
@@ -29,7 +28,7 @@ extension RaftNode {
         guard entry.index <= self.log.committed, !self.has(.forksIgnored) else { return false }
         if let term = self.log.term(of: entry.index) { return term != entry.term }
         if let last = self.log.term(of: self.log.firstIndex.previous), entry.term > last { return true }
-        return self.termStarts.contains { $0.index <= entry.index ? $0.term > entry.term : $0.term <= entry.term }
+        return self.timeline.contradicts(entry)
     }
 
     /// Makes a follower stop if it has committed an entry that this leader lacks or contradicts.
@@ -37,11 +36,15 @@ extension RaftNode {
     /// - Returns: whether it has. Nothing else may be sent to it then, least of all a snapshot.
     mutating func disowns(_ committed: EntryID?, of position: Int) -> Bool {
         guard let committed, !self.has(.forksIgnored) else { return false }
-        // Before it has committed in its term, a leader may lack what a later one has committed.
-        let isLacking =
-            committed.index > self.log.committed && self.hasCommittedInTerm() && !self.log.matches(committed)
-        guard isLacking || self.contradicts(committed) else { return false }
         let peer = self.tracker.peers[position].id
+        if committed.index > self.log.committed, !self.log.matches(committed) {
+            // A deposed leader may lack what a later one has committed. But then no quorum would be in its term since.
+            self.membersAhead.insert(peer)
+            let isQuorum = self.tracker.quorum.result { $0 == self.id || self.membersAhead.contains($0) } == .won
+            guard isQuorum || self.hasCommittedInTerm() else { return false }
+        } else if !self.contradicts(committed) {
+            return false
+        }
         self.tracker.peers[position].isRecentlyActive = false
         self.raise(.followerForked(node: peer, committed: committed))
         var heartbeat = Heartbeat(commit: .zero)

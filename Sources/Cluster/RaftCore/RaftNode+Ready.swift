@@ -49,7 +49,7 @@ extension RaftNode {
             ready.committedEntries = []
             return
         }
-        self.noteTermStarts(in: ready.committedEntries)
+        self.extendTimeline(by: ready.committedEntries)
         ready.entries = self.log.unstable.nextEntries
         ready.snapshot = self.log.unstable.nextSnapshot
         let soft = self.softState

@@ -6,7 +6,8 @@ extension RaftNode {
     mutating func sendSnapshot(to position: Int) -> Bool {
         // A large transfer to a node that may be dead helps nobody.
         guard self.fault == nil, self.tracker.peers[position].isRecentlyActive else { return false }
-        guard let snapshot = self.log.snapshot(), snapshot.id.index > .zero else { return false }
+        guard var snapshot = self.log.snapshot(), snapshot.id.index > .zero else { return false }
+        snapshot.timeline = Timeline(self.timeline.entries.filter { $0.index <= snapshot.id.index })
         self.tracker.peers[position].becomeSnapshot(at: snapshot.id.index)
         self.send(.snapshot(snapshot), to: self.tracker.peers[position].id)
         return true
@@ -40,6 +41,7 @@ extension RaftNode {
             return false
         }
         self.log.restore(snapshot)
+        for entry in snapshot.timeline.entries { self.timeline.note(entry) }
         if self.supersededMembers == nil { self.supersededMembers = self.tracker.configuration }
         self.membersIndex = snapshot.id.index
         let window = self.tracker.emptyWindow

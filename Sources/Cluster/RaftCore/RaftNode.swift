@@ -16,10 +16,12 @@ package struct RaftNode {
 
     var log: LogView
     var tracker: ProgressTracker
-    /// The first committed entries of the last terms, as far as this node has seen them. The host should keep them.
-    package internal(set) var termStarts: [EntryID]
-    /// The term of the last entry that was looked at for `termStarts`.
-    var notedTerm = Term.zero
+    /// The host should keep it.
+    package internal(set) var timeline: Timeline
+    /// The followers that have reported a committed entry which this leader lacks.
+    var membersAhead: Set<NodeID> = []
+    /// Set by the host, for `RaftConfiguration.datesTerms`.
+    package var date: WallTime = 0
 
     // Time, in ticks.
     var electionElapsed = 0
@@ -80,7 +82,7 @@ package struct RaftNode {
         }
         self.configuration = configuration
         self.electionPriority = configuration.electionPriority
-        self.termStarts = configuration.termStarts
+        self.timeline = configuration.timeline
         self.log = LogView(storage: storage, maxApplyingBytes: configuration.maxApplyingBytes)
         self.log.plantedDefects = configuration.plantedDefects
         let window = InflightWindow(

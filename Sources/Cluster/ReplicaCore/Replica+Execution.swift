@@ -58,6 +58,7 @@ extension Replica {
         let now = groupTime
         var batch = BatchInProgress(state: state, time: time, clock: clock, position: reached)
         batch.position.time = now
+        batch.position.keyCounter = max(batch.position.keyCounter, raft.term.keyFloor)
         var hasBegun = false
         do {
             try executor.refreshMachine(from: state)

@@ -19,7 +19,7 @@ extension Replica {
     /// The last entry that reads can see. Lags behind the applied index while the disk accepts no writes.
     package var readableIndex: LogIndex { saver.schedule.isStuck ? state.position.appliedIndex : position.appliedIndex }
     package var fault: RaftFault? { withRaft { $0.fault } }
-    package var termStarts: [EntryID] { raft.termStarts }
+    package var timeline: Timeline { raft.timeline }
     package var queuedCommands: Int { commands.queue.clientCount }
     package var parkedRequests: Int { commands.parkedCount }
     package var archivedPending: Int { saver.archived.count }

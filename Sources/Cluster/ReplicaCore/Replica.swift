@@ -94,6 +94,7 @@ package final class Replica {
     /// - Throws: storage errors. The replica must then be stopped: its state may lag behind its log until a restart.
     package func step(_ inputs: [ReplicaInput], time: WallTime) throws -> [ReplicaAction] {
         self.time = max(self.time, time)
+        raft.date = self.time + clock.correction
         reviewExpiry()
         for input in inputs { try take(input) }
         try proceed()

@@ -44,7 +44,7 @@ package struct SafetyChecker {
     package private(set) var highestCommit = LogIndex.zero
     package private(set) var highestApplied = LogIndex.zero
     package private(set) var elections = 0
-    /// Whether different entries were committed at one index.
+    /// Whether different entries were committed at one index, or a leader lacked a committed one.
     private(set) var hasFork = false
     /// Set after a fault outside the atlas, which voids Raft's properties.
     var isMuted = false
@@ -128,6 +128,7 @@ package struct SafetyChecker {
         var index = server.firstIndex
         while let entry = self.committed[index] {
             if entry.byTerm < node.term, node.entryTerm(at: index) != entry.term {
+                self.hasFork = true
                 self.report("leader completeness: \(node.id), leader of term \(node.term), lacks \(index)")
                 return
             }

@@ -9,7 +9,7 @@ struct ForkTests {
 
     private func restart(_ number: Int, of group: inout TestGroup, from storage: MemoryStorage) throws {
         var configuration = RaftConfiguration(id: NodeID(UInt64(number)))
-        configuration.termStarts = group[number].termStarts
+        configuration.timeline = group[number].timeline
         let node = try RaftNode(configuration: configuration, storage: storage)
         group.members[number - 1] = TestGroup.Member(node: node, storage: storage)
     }
@@ -75,6 +75,45 @@ struct ForkTests {
         reconnect(&group)
         #expect(group[1].fault == nil)
         #expect(group[1].commitIndex == group[2].commitIndex)
+    }
+
+    @Test func `a leader that can commit nothing because a quorum is ahead of it disowns that quorum`() throws {
+        var node = try makeNode(logTerms: [1, 5], term: 5, commit: 1)
+        node.campaign()
+        for phase in [ElectionPhase.preVote, .vote] {
+            let last = EntryID(term: Term(5), index: LogIndex(2))
+            for message in node.ready().messagesAfterPersist where message.to == node.id { node.step(message) }
+            let grant = VoteResponse(phase: phase, isGranted: true, lastEntry: last)
+            node.step(.between(2, 1, term: 6, .voteResponse(grant)))
+        }
+        for message in node.ready().messagesAfterPersist where message.to == node.id { node.step(message) }
+        try #require(node.role == .leader)
+        var response = HeartbeatResponse()
+        response.committed = EntryID(term: Term(3), index: LogIndex(9))
+        node.step(.between(2, 1, term: 6, .heartbeatResponse(response)))
+        #expect(node.alarms.contains(.followerForked(node: NodeID(2), committed: response.committed!)))
+    }
+
+    @Test func `a timeline contradicts exactly the entries that its log does not have`() {
+        let terms: [UInt64] = [1, 1, 4, 4, 4, 7, 9, 9]
+        let ids = terms.enumerated().map { EntryID(term: Term($1), index: LogIndex(UInt64($0 + 1))) }
+        let timeline = Timeline([0, 1, 2, 4, 5, 6, 7].map { ids[$0] })
+        for id in ids {
+            for term in 1...10 as ClosedRange<UInt64> {
+                #expect(timeline.contradicts(EntryID(term: Term(term), index: id.index)) == (Term(term) != id.term))
+            }
+        }
+    }
+
+    @Test(arguments: [0, 1_800_000_000_000, 4_000_000_000_000] as [Int64])
+    func `copies of one disk begin different terms and keys, whatever their clocks show`(date: Int64) {
+        for term in [Term(3), Term(1 << 40)] {
+            let (one, other) = (
+                term.next(at: WallTime(date), random: 7), term.next(at: WallTime(date + 900), random: 900)
+            )
+            #expect(one > term && other > term)
+            #expect(abs(one.keyFloor - other.keyFloor) > 900_000)
+        }
     }
 
     @Test func `entries that contradict committed ones are not acknowledged`() throws {

@@ -19,7 +19,7 @@ struct RaftSimulationTests {
 
     @Test func `reverted disks cause no silent fork, and stop no sound server`() {
         var total = ScenarioReport(seed: 0)
-        for seed in 1...12 as ClosedRange<UInt64> {
+        for seed in Array(1...12) + [674, 882_002] as [UInt64] {
             let report = RevertScenario().run(seed: seed, options: ScenarioOptions())
             #expect(report.violations == [], "seed \(seed)")
             total.add(report)

@@ -82,8 +82,10 @@ extension RaftMessage {
             var answer = HeartbeatResponse(readID: response.readID, lostAcknowledged: lost, isAsleep: response.isAsleep)
             answer.committed = response.committed.map { EntryID($0) }
             return .heartbeatResponse(answer)
-        case .snapshot(let snapshot):
-            return .snapshot(Snapshot(metadata: SnapshotMetadata(snapshot), data: try payloads.next()))
+        case .snapshot(let wire):
+            var snapshot = Snapshot(metadata: SnapshotMetadata(wire), data: try payloads.next())
+            snapshot.timeline = Timeline(wire.timeline.map { EntryID($0) })
+            return .snapshot(snapshot)
         case .timeoutNow:
             return .timeoutNow
         case .transferRequest(let transfer):

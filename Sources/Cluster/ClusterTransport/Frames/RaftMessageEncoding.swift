@@ -60,7 +60,9 @@ extension OutgoingFrame {
             return .heartbeatResponse(answer)
         case .snapshot(let snapshot):
             attachments.append(snapshot.data)
-            return .snapshot(WireSnapshot(snapshot.metadata))
+            var wire = WireSnapshot(snapshot.metadata)
+            wire.timeline = snapshot.timeline.entries.map { WireEntryID($0) }
+            return .snapshot(wire)
         case .timeoutNow:
             return .timeoutNow(WireTimeoutNow())
         case .transferRequest(let node):

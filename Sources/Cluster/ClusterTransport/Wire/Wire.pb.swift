@@ -458,6 +458,7 @@ struct WireSnapshot: ProtobufMessage {
     var votersOutgoing: [UInt64] = []
     var learnersNext: [UInt64] = []
     var autoLeave: Bool = false
+    var timeline: [WireEntryID] = []
     var hasUnknownFields = false
     init() {}
     mutating func read(_ k: UInt32, from r: inout ProtobufReader) throws(ProtobufError) {
@@ -473,6 +474,7 @@ struct WireSnapshot: ProtobufMessage {
         case 48: learnersNext.append(try r.uint64())
         case 50: try r.packed { r throws(ProtobufError) in learnersNext.append(try r.uint64()) }
         case 56: autoLeave = try r.bool()
+        case 66: timeline.append(try r.message())
         default: try r.skip(k); hasUnknownFields = true
         }
     }
@@ -484,6 +486,7 @@ struct WireSnapshot: ProtobufMessage {
         if !votersOutgoing.isEmpty { w.key(42); w.delimited { w in for v in votersOutgoing { w.uint64(v) } } }
         if !learnersNext.isEmpty { w.key(50); w.delimited { w in for v in learnersNext { w.uint64(v) } } }
         if autoLeave { w.key(56); w.bool(autoLeave) }
+        for v in timeline { w.key(66); w.message(v) }
     }
 }
 struct WireTimeoutNow: ProtobufMessage {

@@ -208,6 +208,7 @@ package struct RaftSimulation: SimulatedWorld {
     mutating func with(_ id: NodeID, _ input: (inout RaftNode) -> Void) {
         let position = self.position(id)
         guard var node = self.replicas[position].node.take() else { return }
+        node.date = WallTime((self.options.firstDate ?? 0) + Int64(self.now))
         input(&node)
         self.replicas[position].node = node
         self.settle(id)

@@ -20,6 +20,8 @@ package struct RevertScenario: Scenario {
         var circumstances = SimulationOptions(seed: seed)
         circumstances.defects = options.defects
         circumstances.ignoresForks = ignoresForks
+        // Half of the clusters have lost their clocks, so that either history may have the later terms.
+        circumstances.firstDate = seed % 2 == 0 ? 0 : 1_800_000_000_000
         circumstances.initialVoters = max(3, circumstances.initialVoters)
         circumstances.servers = circumstances.initialVoters
         circumstances.faultyTime = options.faultyTime ?? 800
@@ -95,10 +97,7 @@ extension RaftSimulation {
 
     private mutating func judge(victims: [NodeID]) {
         self.checker.isMuted = false
-        guard let lineage = self.lineage, !lineage.hasTwins else {
-            self.report.undecided += 1
-            return
-        }
+        guard let lineage = self.lineage else { return }
         for sentence in lineage.violations { self.checker.report(sentence) }
         let leader = self.replicas.first { $0.node?.role == .leader && $0.node?.term == $0.machine.term }
         for server in self.replicas {
@@ -115,8 +114,6 @@ extension RaftSimulation {
 
     /// Called when a server has accepted a snapshot, which is going to replace its state.
     mutating func checkReplacement(by snapshot: Snapshot, in message: RaftMessage) {
-        // A leader that has caught up by a snapshot itself has not seen all terms begin.
-        guard !self.replicas[self.position(message.from)].hasInstalledSnapshot else { return }
         let machine = self.replicas[self.position(message.to)].machine
         guard self.lineage?.areRelated(machine, ChainMachine(snapshot: snapshot)) == false else { return }
         self.lineage?.violations.append("forked data is kept: a snapshot of \(message.from) replaces \(message.to)'s")
@@ -126,15 +123,15 @@ extension RaftSimulation {
 /// The tree of all states that any server has had.
 struct Lineage {
     var violations: [String] = []
-    /// Whether two branches have different entries with the same term and index, which Raft cannot tell apart.
-    private(set) var hasTwins = false
     private var parents: [UInt64: UInt64] = [:]
     private var chains: [EntryID: UInt64] = [:]
 
     mutating func note(_ machine: ChainMachine, after parent: ChainMachine) {
         self.parents[machine.chain] = parent.chain
         let known = self.chains.updateValue(machine.chain, forKey: EntryID(term: machine.term, index: machine.index))
-        if known ?? machine.chain != machine.chain { self.hasTwins = true }
+        if known ?? machine.chain != machine.chain {
+            self.violations.append("no two histories share an entry's id: \(machine.index) of term \(machine.term)")
+        }
     }
 
     /// Whether one state has come from the other.

@@ -57,9 +57,8 @@ struct SimulatedReplica: CheckedServer {
     var applyQueue: [StorageApply] = []
     /// Whether it is kept from starting.
     var isRetired = false
-    private(set) var hasInstalledSnapshot = false
     /// What the host has kept of its last run.
-    private var termStarts: [EntryID] = []
+    private var timeline = Timeline()
     private var lastFault: RaftFault?
 
     var fault: RaftFault? { self.node?.fault ?? self.lastFault }
@@ -92,7 +91,6 @@ struct SimulatedReplica: CheckedServer {
         if let hardState { self.storage.set(hardState) }
         if let snapshot, snapshot.id.index > self.machine.index {
             self.storage.install(snapshot)
-            self.hasInstalledSnapshot = true
             self.machine = ChainMachine(snapshot: snapshot)
             self.durableMachine = self.machine
         } else if let snapshot {
@@ -104,7 +102,7 @@ struct SimulatedReplica: CheckedServer {
     /// Loses everything that is not durable; of the work in the queue some may have reached the disk.
     mutating func crash(survivingWork count: Int) {
         for work in self.appendQueue.prefix(count) { self.persist(work.hardState, work.entries, work.snapshot) }
-        self.termStarts = self.node?.termStarts ?? self.termStarts
+        self.timeline = self.node?.timeline ?? self.timeline
         self.lastFault = self.fault
         if self.lastFault != nil { self.isRetired = true }
         self.node = nil
@@ -130,7 +128,8 @@ struct SimulatedReplica: CheckedServer {
         configuration.preVote = options.preVote
         configuration.electionTicks = options.electionTicks
         configuration.plantedDefects = options.defects.planted
-        configuration.termStarts = self.termStarts
+        configuration.timeline = self.timeline
+        configuration.datesTerms = options.firstDate != nil
         if options.ignoresForks { configuration.plantedDefects.insert(.forksIgnored) }
         if options.preVote { configuration.electionPriority = .rank(UInt8(self.id.rawValue % 2)) }
         self.node = try RaftNode(configuration: configuration, storage: self.storage)

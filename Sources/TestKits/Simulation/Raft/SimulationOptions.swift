@@ -37,6 +37,8 @@ package struct SimulationOptions: Sendable {
     package var defects: Set<Defect> = []
     /// See `RevertScenario.ignoresForks`.
     var ignoresForks = false
+    /// What the clocks show at first, if terms are taken from them.
+    var firstDate: Int64?
 
     package var asynchronousStorageWrites: Bool
     package var maxInflightMessages: Int
