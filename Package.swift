@@ -1206,8 +1206,9 @@ let targets: [Target] = [
     .tests(
         "Features/SchedulesTests",
         uses: [
-            "ClusterState", "FEEL", "Hashing", "Identifiers", "JSON", "PlainState", "Randomness", "Records", "Runners",
-            "Schedules", "StateMachine", "StateStore", "Subscriptions", "TestCatalogue", "Tiers",
+            "ClusterState", "FEEL", "Hashing", "Identifiers", "JSON", "Objects", "PlainState", "ProcessEngine",
+            "ProcessesFeature", "Randomness", "Records", "Runners", "Schedules", "StateMachine", "StateStore",
+            "Subscriptions", "TestCatalogue", "Tiers",
         ]
     ),
 

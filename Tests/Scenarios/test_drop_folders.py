@@ -45,6 +45,20 @@ class DropFolders(unittest.TestCase):
         next(self.folder.glob(".done/*-a.csv")).unlink()
         self.assertEqual(self.deliver("a.csv", "1"), 2)
 
+    def test_a_file_is_done_only_if_its_run_has_seen_all_of_it(self):
+        self.watch("slow")
+        self.folder.mkdir(exist_ok=True)
+        with (self.folder / "a.csv").open("w") as file:
+            print("half", file=file, flush=True)
+            wait_for("the reason", lambda: "still open for writing" in self.reason())
+            self.assertEqual((self.thalweg.runs(self.name), self.schedule()["folder"]), ([], str(self.folder)))
+        done = wait_for("its run", lambda: next(self.folder.glob(".done/*"), None))
+        # As a writer on another machine would, whom the node cannot see.
+        with done.open("a") as file:
+            file.write("rest")
+        wait_for("the failure", (self.folder / ".failed" / done.name).exists)
+        self.assertIn("has not seen all of it", self.thalweg.runs(self.name, state="FAILED")[0]["reason"])
+
     def test_a_name_that_cannot_be_taken_is_shown_and_blocks_no_other(self):
         self.watch("odd")
         self.folder.mkdir(exist_ok=True)

@@ -173,6 +173,11 @@ class EveryProtocol:
         self.server.put("outbox/a ü.csv", b"second")
         self.assertEqual([run["content"] for run in arrivals(thalweg, schedule, 2)], ["first", "second"])
         wait_for("the move", lambda: self.names("outbox") == [".c.csv", "b.csv.part", "d.txt", "done"])
+        # Nothing is replaced, and a sender who has only paused writes on into the moved file.
+        self.assertEqual((self.home / first["remotePath"]).read_bytes(), b"first")
+        with (self.home / arrivals(thalweg, schedule, 2)[1]["remotePath"]).open("ab") as file:
+            file.write(b" half")
+        self.assertEqual([(run["name"], run["content"]) for run in arrivals(thalweg, schedule, 3)[2:]], [("a ü.csv", "second half")])
 
     def test_a_temporary_name_can_be_chosen(self):
         for number, name in enumerate(["{name}.filepart", "staging/{id}", "none"]):

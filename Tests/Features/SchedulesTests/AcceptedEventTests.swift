@@ -36,6 +36,19 @@ import Tiers
         #expect(try trial.world.letters.isEmpty && trial.world.runs.allSatisfy { $0.state != .queued })
         #expect(try trial.schedules.map(\.name) == [trial.target.name])
     }
+
+    @Test(arguments: ArrivalTrial.sources, Tier.cases([1 as UInt64], long: Array(2...10)))
+    func `by default, each run gets its whole content in order, and no day is lost`(source: EventSource, seed: UInt64)
+        throws
+    {
+        let trial = try ArrivalTrial(source, seed: seed)
+        for step in 0..<60 {
+            if step == 20 { try trial.sendBacklog() }
+            if step == 21 { try trial.outage() }
+            try trial.step()
+        }
+        try trial.finish()
+    }
 }
 
 enum Limits: UInt64 {
@@ -144,6 +157,12 @@ private final class Trial {
             return
         }
         try EventSource.deliver([], to: target, in: world)
+        // The watcher of a deleted database trigger reports that nothing waits.
+        if source == .database, let token = try EventSource.takeWatch(in: world) {
+            var report = DeliverWatchedEvent(target, token: token, sequence: 1)
+            report.cursor = Array("1".utf8)
+            try world.send(report)
+        }
         serial += 1
         target.name = "s\(serial)"
         try save()

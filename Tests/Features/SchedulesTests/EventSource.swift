@@ -48,13 +48,17 @@ enum EventSource: CaseIterable {
         }
     }
 
-    /// Creates what the triggers refer to.
-    static func prepare(_ world: ScheduleWorld, tenantID: String) throws {
+    static func connect(_ world: ScheduleWorld, tenantID: String) throws {
         for type in ["sftp", "sqlite", "imap"] {
             var row = ConnectionRecord.blank
             (row.name, row.tenantID, row.type) = (type, tenantID, type)
             try world.send(SaveConnection(row))
         }
+    }
+
+    /// Creates what the triggers refer to.
+    static func prepare(_ world: ScheduleWorld, tenantID: String) throws {
+        try connect(world, tenantID: tenantID)
         let definition = ScheduleWorld.definition(#""every":"P1D","timeZone":"UTC","keepRuns":1"#, of: "quick")
         try world.send(SaveSchedule(ScheduleAddress("first", tenantID: tenantID), definition: definition))
     }
@@ -136,8 +140,7 @@ enum EventSource: CaseIterable {
         return true
     }
 
-    private func post(_ id: String, _ body: [UInt8], to target: ScheduleAddress, in world: ScheduleWorld) throws -> Bool
-    {
+    func post(_ id: String, _ body: [UInt8], to target: ScheduleAddress, in world: ScheduleWorld) throws -> Bool {
         let time = world.now.seconds
         var request = DeliverWebhook(target, id: id, timestamp: time, body: body)
         let signature = Digest.signature(of: Array("\(id).\(time).".utf8) + body, key: Self.secret)

@@ -92,6 +92,25 @@ import Testing
         #expect(try world.schedule.progress.nextRunAt == world.now + 300_000)
     }
 
+    @Test func `by default hourly times queue, the latest missed one runs, and earlier ones are kept`() throws {
+        try world.save(#""cron":"0 * * * *","timeZone":"UTC","endsAt":"2026-01-05T18:00""#)
+        try world.pass(seconds: 3 * 3_600)
+        try world.jump(seconds: 40 * 86_400)
+        #expect(try world.story == ["13:00 running", "14:00 queued", "15:00 queued", "16:00 missed×2", "18:00 queued"])
+        #expect(try world.letters.map(\.runID) == ["s@2026-01-05T16:00:00Z", "s@2026-01-05T17:00:00Z"])
+
+        try world.send(BackfillSchedule(address, from: "2026-01-05T17:00", until: "2026-01-05T17:00"))
+        try world.send(ChangeTriggerLetters(address, letter: nil, isReplay: true))
+        for _ in 0..<6 { try world.finish() }
+        #expect(world.started.sorted() == (13...18).map { "s@2026-01-05T\($0):00:00Z" })
+    }
+
+    @Test func `by default the latest of many frequent times runs however late, and none is kept`() throws {
+        try world.save(Self.minutely + #","endsAt":"2026-01-10T12:00""#, of: "quick")
+        try world.jump(seconds: 30 * 86_400)
+        #expect(try world.started == ["s@2026-01-10T12:00:00Z"] && world.letters.isEmpty)
+    }
+
     @Test func `a clock that jumps back fires nothing again`() throws {
         try world.save(Self.minutely, of: "quick")
         try world.pass(seconds: 150)
@@ -334,9 +353,9 @@ import Testing
     }
 
     @Test(arguments: [
-        ("", ["12:01 running", "12:02 skipped×2"]),
+        ("", ["12:01 running", "12:03 queued", "12:02 skipped"]),
         (#","onFailure":"hold","overlap":"queue-all""#, ["12:01 running", "12:02 queued", "12:03 queued"]),
-        (#","onFailure":"continue""#, ["12:01 running", "12:02 running", "12:03 skipped"]),
+        (#","onFailure":"continue""#, ["12:01 running", "12:02 running", "12:03 queued"]),
     ])
     func `a failed run holds up later runs, unless the schedule continues`(options: String, story: [String]) throws {
         try world.save(Self.minutely + options)

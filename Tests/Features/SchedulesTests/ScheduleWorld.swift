@@ -3,12 +3,16 @@ import FEEL
 import Foundation
 import Identifiers
 import JSON
+import Objects
 import PlainState
+import ProcessEngine
+import ProcessesFeature
 import Records
 import Runners
 import StateMachine
 import Subscriptions
 import Synchronization
+import TestCatalogue
 import Testing
 
 @testable import Schedules
@@ -34,7 +38,7 @@ final class TestZones: TimeZoneRules {
 }
 
 /// Instances of the process `quick` end at once, those of others when a test says so. Those of `asking` wait for a
-/// person at once. The real engine is behind the schedules of the end-to-end tests.
+/// person at once.
 final class TestEngine: RunEngine {
     let orders = Mutex<[StartOrder]>([])
     let incidents = Mutex<Set<Key>>([])
@@ -104,7 +108,7 @@ struct EngineStep: InternalCommandKind {
 /// A leader that does what is due as a replica would, and a follower that gets its events as bytes.
 final class ScheduleWorld {
     static let address = ScheduleAddress("s", tenantID: defaultTenantID)
-    private static let catalogue = Catalogue([.schedules, .runners, .subscriptions, .clusterState])
+    private static let catalogue = Catalogue([.schedules, .runners, .subscriptions, .objects, .clusterState])
 
     let (engine, zones) = (TestEngine(), TestZones())
     private(set) var state: any TransactionalState
@@ -117,6 +121,8 @@ final class ScheduleWorld {
     /// The last state of every run that was missed or skipped, even if its row is gone.
     private(set) var leftOut: [Key: RunRecord] = [:]
     private let letterLimit: Int64?
+    private let hasRealEngine: Bool
+    private var requestCount: UInt64 = 0
     /// Checking reads all rows, which takes too long after each of many thousand events.
     var checksEachStep = true
     /// How many due commands the leader takes at once, as for one entry of the log.
@@ -128,11 +134,13 @@ final class ScheduleWorld {
     init(
         at time: String = "2026-01-05T12:00:00Z",
         letterLimit: Int64? = nil,
+        hasRealEngine: Bool = false,
         makeState: () throws -> any TransactionalState = { PlainState() }
     ) throws {
         state = try makeState()
         follower = try makeState()
         self.letterLimit = letterLimit
+        self.hasRealEngine = hasRealEngine
         now = GroupTime(seconds: try Self.seconds(time))
         try follower.begin()
         try lead()
@@ -145,7 +153,10 @@ final class ScheduleWorld {
     private func lead() throws {
         let scheduler = Scheduler(engine: engine, rules: zones)
         if let letterLimit { scheduler.letterLimit = letterLimit }
-        let machine = GroupMachine(group: 1, catalogue: Self.catalogue, runtimes: [scheduler, ClusterState()])
+        let machine =
+            hasRealEngine
+            ? GroupMachine(group: 1, environment: EngineEnvironment(modelReader: bpmnModelReader, timeZoneRules: zones))
+            : GroupMachine(group: 1, catalogue: Self.catalogue, runtimes: [scheduler, ClusterState()])
         memory = try MemoryMachine(machine, on: state, follower: follower, keyCounter: memory?.keyCounter ?? 0)
     }
 
@@ -173,8 +184,13 @@ final class ScheduleWorld {
 
     @discardableResult
     func send(_ command: some CommandKind, by access: Access? = nil) throws -> Answer? {
-        let id = RequestID.gateway(GatewayID(.local, incarnation: 1), sequence: 1)
-        let signed = Command(command, by: access.map { Requester($0) } ?? Requester())
+        try submit(Command(command, by: access.map { Requester($0) } ?? Requester()))
+    }
+
+    @discardableResult
+    func submit(_ signed: Command) throws -> Answer? {
+        requestCount += 1
+        let id = RequestID.gateway(GatewayID(.local, incarnation: 1), sequence: requestCount)
         let answer = try process(.client(RequestedCommand(id: id, command: signed)))
         try settle()
         return answer
@@ -231,7 +247,8 @@ final class ScheduleWorld {
 
     private func settle() throws {
         for _ in 0..<5_000 {
-            let commands = try machine.due(state, now: now, limit: duePerBatch, endsLeases: true)
+            var commands = try machine.continuations(state, after: Key(0), limit: 1).map(\.command)
+            if commands.isEmpty { commands = try machine.due(state, now: now, limit: duePerBatch, endsLeases: true) }
             guard !commands.isEmpty else { return checksEachStep ? try check() : () }
             for command in commands.prefix(duePerBatch) { try execute(command) }
         }

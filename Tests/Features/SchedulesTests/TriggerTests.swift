@@ -158,7 +158,7 @@ import Testing
     }
 
     @Test func `a message of its name and tenant starts a run, once for each id, and what is lost shows`() throws {
-        try world.save(#""message":{"name":"m"},"maxRunning":2,"maxQueued":1"#)
+        try world.save(#""message":{"name":"m"},"overlap":"allow","maxRunning":2,"maxQueued":1"#)
 
         try publish("other", id: nil)
         try publish(id: nil, tenantID: "north")
@@ -206,13 +206,60 @@ import Testing
     @Test func `a file waits for room whatever the overlap policy, and fails with a schedule that is deleted`() throws {
         try world.save(#""file":{},"overlap":"skip""#)
 
-        #expect(try offer("1")?.place == .wait && offer("2", content: "y")?.place == .wait && states == "running")
-        try world.send(DeleteSchedule(address))
+        #expect(try offer("1")?.place == .wait && offer("2", content: "y")?.place == .inbox && states == "running")
+        try world.send(DeleteSchedule(address, discardsUnread: true))
         try world.save(#""file":{}"#)
 
         #expect(
             try offer("1")?.place == .failed && offer("2", content: "y")?.place == .wait && world.started.count == 2
         )
+    }
+
+    @Test func `a deleted trigger stays for the run of its file, and gives back a file that has none`() throws {
+        try world.save(#""file":{}"#)
+        _ = try offer("1")
+        try world.send(DeleteSchedule(address))
+        #expect(try offer("1")?.place == .wait && offer("2", content: "y")?.place == .inbox)
+        try world.finish()
+        #expect(try offer("1")?.place == .done && world.runs.isEmpty)
+    }
+
+    @Test func `a file that changes in the queue never starts, and a forgotten claim is a dead letter`() throws {
+        try world.save(#""file":{}"#)
+        #expect(try offer("1")?.place == .wait && offer("2", content: "y")?.place == .wait)
+        #expect(try offer("2", content: "yz")?.reason?.contains("has changed") == true && states == "running failed")
+        _ = try offer("20250901T120000Z.0123456789abcdef", content: "old")
+        _ = try offer("20251201T120000Z.0123456789abcdef", content: "recent")
+        #expect(try states == "running failed failed queued" && world.letters.map(\.runID) == ["s@a.csv#old"])
+    }
+
+    @Test func `an incident holds up its name, unless the trigger continues or allows overlap`() throws {
+        try world.save(#""file":{}"#)
+        for content in ["1", "2", "3"] { _ = try offer(content, content: content) }
+        try world.fail()
+        #expect(try states == "running queued queued")
+        try world.save(#""file":{},"onFailure":"continue""#)
+        #expect(try states == "running running queued")
+        try world.save(#""file":{},"overlap":"allow""#)
+        #expect(try states == "running running running")
+    }
+
+    @Test func `a file trigger is active only while a node watches its folder, and says when it is at a limit`() throws
+    {
+        var progress: ScheduleProgress { get throws { try world.schedule.progress } }
+        try world.save(#""file":{},"overlap":"queue-one""#)
+        #expect(try progress.state == .starting)
+        try world.pass(seconds: 15)
+        #expect(try progress.state == .broken && progress.reason?.contains("--drop-folder") == true)
+        try world.send(WatchFolder(address, folder: "/drop/s"))
+        #expect(try progress.state == .active && progress.reason == nil && progress.folder == "/drop/s")
+
+        for content in ["1", "2"] { _ = try offer(content, content: content) }
+        #expect(try progress.reason?.contains("queue is full") == true)
+        try world.finish()
+        #expect(try progress.reason == nil)
+        try world.pass(seconds: 135)
+        #expect(try progress.state == .broken && progress.folder == nil)
     }
 
     @Test func `a file is taken once it has stopped changing, and one that grows for ever never is`() throws {

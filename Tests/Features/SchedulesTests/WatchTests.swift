@@ -106,7 +106,7 @@ import Testing
         #expect(try FileTrigger(definition: world.schedule.definition) == nil)
 
         try world.save(#""file":{}"#)
-        #expect(try world.schedule.source == FileTrigger.source && reason == nil)
+        #expect(try world.schedule.source == FileTrigger.source && reason?.contains("its folder") == true)
         #expect(try world.state.rows(WatchRecord.self).scan(limit: 1).isEmpty)
     }
 

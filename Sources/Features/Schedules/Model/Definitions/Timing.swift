@@ -45,7 +45,7 @@ struct Timing: Hashable {
         switch rule {
         case .cron(let cron):
             // Every hour that has times has the same ones.
-            guard let first = cron.next(after: -1), let second = cron.next(after: first) else { return false }
+            guard let first = cron.next(after: Zone.day - 1), let second = cron.next(after: first) else { return false }
             return second - first < 3_600
         case .every(let seconds): return seconds < 3_600
         case .once: return false

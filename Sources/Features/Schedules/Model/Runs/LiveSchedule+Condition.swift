@@ -5,13 +5,20 @@ import StateMachine
 extension LiveSchedule {
     private enum Hindrance: String {
         case noSecret = "it takes nothing until it has a secret: run 'thalweg schedules secret NAME'"
+        case awaited = "no node watches its folder yet"
         case unwatched = "no node watches its folder: start one with --drop-folder"
         case letters = "it has too many dead letters to take more events: replay or discard them"
         case queue = "its queue is full: see what its running runs wait for"
         case running = "its events wait, because it runs as many as it may"
 
-        /// Whether it lasts until an operator acts.
-        var isLasting: Bool { self != .queue && self != .running }
+        /// It is broken if it needs an operator.
+        var state: ScheduleState {
+            switch self {
+            case .noSecret, .unwatched, .letters: .broken
+            case .awaited: .starting
+            case .queue, .running: .active
+            }
+        }
     }
 
     /// Milliseconds that a node has to begin watching a folder.
@@ -45,17 +52,17 @@ extension LiveSchedule {
         }
         reviewFolder()
         guard progress.state == .active, row.source != nil, let found = try hindrance(goesOn: goesOn),
-            found.isLasting || progress.reason == nil
+            found.state == .broken || progress.reason == nil
         else { return }
         // A leader of the previous release would not take it back.
         let isCurrent = transaction.featureLevel >= 6
         if isCurrent || found == .noSecret { progress.reason = found.rawValue }
-        if isCurrent, found.isLasting { progress.state = .broken }
+        if isCurrent { progress.state = found.state }
     }
 
     private func hindrance(goesOn: Bool) throws -> Hindrance? {
         if row.source == WebhookTrigger.kind, row.secret.isEmpty { return .noSecret }
-        if let due = progress.folderDueAt, due <= now { return .unwatched }
+        if let due = progress.folderDueAt, progress.folder == nil { return due <= now ? .unwatched : .awaited }
         if isFullOfLetters { return .letters }
         guard progress.queued > 0 else { return nil }
         if try row.limits.queued > 0 && !hasRoom { return .queue }

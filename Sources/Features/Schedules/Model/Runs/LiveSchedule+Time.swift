@@ -154,7 +154,8 @@ extension LiveSchedule {
     /// One run waits, for the latest time. The times that it replaces are skipped.
     private func merge(_ run: RunRecord) throws {
         let last = try state.rows(RunRecord.self).scan(RunRecord.queued, [.key(row.key)], isReversed: true, limit: 1)
-        guard let waiting = last.first, waiting.cause == .time || waiting.cause == .catchUp else {
+        let causes: [RunCause] = try definition.misfire.policy == .all ? [.time] : [.time, .catchUp]
+        guard let waiting = last.first, causes.contains(waiting.cause) else {
             try enqueue(run)
             return
         }
