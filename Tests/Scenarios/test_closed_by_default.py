@@ -73,7 +73,8 @@ class CallerTests(unittest.TestCase):
                 return error.code().name
 
         def log_in():
-            client = self.enterContext(ftplib.FTP_TLS(context=trust, timeout=TIMEOUT_SECONDS))
+            client = ftplib.FTP_TLS(context=trust, timeout=TIMEOUT_SECONDS)
+            self.addCleanup(client.close)
             client.connect("127.0.0.1", ftps_port)
             client.login("any", "any")
             client.prot_p()

@@ -57,6 +57,7 @@ class NextReleaseTests(FixtureCase):
     def test_a_release_refuses_a_folder_of_the_next_level_but_restores_its_own_backup(self):
         with unpacked(f"{RELEASES[-1]}/single-stopped") as (site, expected):
             (site.root / "own").mkdir()
+            site.run("unprotect", "backup-key", "--data", "node1")
             backups = ["--backup-dir", "own", "--backup-every", "never"]
             (api,) = start(site, expected, *backups)
             workload.wait_for_level(api)
