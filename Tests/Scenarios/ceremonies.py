@@ -75,9 +75,9 @@ def ceremony(name, *, added=(), rules="", region=False, ending=("register", "bil
 class Ceremonies(GroupedThalweg):
     """A server with logins and three groups of instances. `api` is its administrator."""
 
-    def __init__(self, add_cleanup, nodes, options=()):
+    def __init__(self, add_cleanup, nodes, options=(), runner=False):
         options = ["--auth", *options] + (["--groups", "3"] if nodes == 1 else [])
-        super().__init__(temporary_folder(add_cleanup), nodes, options, runner=False)
+        super().__init__(temporary_folder(add_cleanup), nodes, options, runner=runner)
         add_cleanup(self.kill)
         self.boot()
         self._change_accounts("POST", "/v2/setup/user", {"username": "root", "password": PASSWORD})

@@ -74,6 +74,11 @@ enum ProcessChanges {
             remedy: "Deploy it again, for 'sql' and loops. Pass such a time to a database as '{timestamp: …}'."
         ) { $0.has("timeZone") && $0.mentions(#""query":""#) },
         StepChange(
+            "approval-item",
+            "In a loop, 'excludeApprovers' and 'completedBy' mean the approval of the same item.",
+            remedy: "To exclude the approvers of all items, put the approval after the loop."
+        ) { $0.mentions(#""each":"#) && ["excludeApprovers", "completedBy"].contains(where: $0.mentions) },
+        StepChange(
             "result-whole",
             "A program's output and an event's body are whole. 'isOutputCut' is gone, and 'bodyPath' is seldom set.",
             remedy: "Check the steps that test for a cut. Return more than 2 MiB of output with 'outputFiles'."

@@ -5,20 +5,20 @@ import Identifiers
 extension Expressions {
     /// `startedBy()` or `completedBy(id)`; nil for any other name. Outside an instance, both return null.
     ///
-    /// - Parameter scope: the element instance whose expression calls it.
-    func partyFunction(named name: String, of key: Key, at scope: Key?) throws -> FEELFunction? {
+    /// - Parameter chain: the scopes of the expression that calls it.
+    func partyFunction(named name: String, of key: Key, at chain: [Key]) throws -> FEELFunction? {
         switch name {
         case "startedBy":
             let requester = try state.processInstance(key)?.startedBy.name
             return FEELFunction(parameters: []) { _, _ in requester.map { .string($0) } ?? .null }
-        case "completedBy": return try completedBy(of: key, at: scope ?? key)
+        case "completedBy": return try completedBy(of: key, at: chain)
         default: return nil
         }
     }
 
-    private func completedBy(of key: Key, at scope: Key) throws -> FEELFunction {
+    private func completedBy(of key: Key, at chain: [Key]) throws -> FEELFunction {
         let model = try state.processInstance(key).map { try process($0.definitionKey).model }
-        let items = try LoopItems(around: scope, in: self)
+        let items = try LoopItems(around: chain, in: self)
         let tasks = try state.answeredUserTasks(of: key).filter {
             try $0.state == .completed && items.loop(separating: $0) == nil
         }

@@ -47,7 +47,7 @@ final class VariableLookup: FEELScope {
 
     func function(named name: String) -> FEELFunction? {
         do {
-            return try expressions.partyFunction(named: name, of: instance, at: chain.first)
+            return try expressions.partyFunction(named: name, of: instance, at: chain)
         } catch {
             failure = error
             return nil

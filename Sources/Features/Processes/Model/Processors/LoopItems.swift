@@ -4,20 +4,22 @@ import Records
 /// The items of the loops around an element instance, also in the instances that have called its own.
 struct LoopItems {
     private let state: any GroupState
-    /// The scopes around it, innermost first.
-    private var scopes: [Key] = []
+    /// The element instance and the scopes around it, innermost first.
+    private var scopes: [Key]
     /// For the body of each of these loops, the inner instance that the element is in.
     private var items: [Key: Key] = [:]
 
-    init(around key: Key, in part: some EnginePart) throws {
-        state = part.state
-        var (inner, next) = (Key?.none, try state.elementInstance(key))
-        while let record = next {
-            scopes.append(record.key)
-            if record.kind == .multiInstanceBody, let inner, try Self.hasItems(record, part) {
-                items[record.key] = inner
-            }
-            (inner, next) = (record.key, try Self.scope(of: record, state))
+    /// - Parameter chain: the element instance, which may not be stored yet, and its scopes up to the process.
+    init(around chain: [Key], in part: some EnginePart) throws {
+        (state, scopes) = (part.state, chain)
+        while let process = scopes.last, let key = try state.processInstance(process)?.parentElementInstanceKey,
+            let caller = try state.elementInstance(key)
+        {
+            scopes += try part.scopeChain(caller)
+        }
+        for (inner, key) in zip(scopes, scopes.dropFirst()) {
+            guard let body = try state.elementInstance(key), body.kind == .multiInstanceBody else { continue }
+            if try Self.hasItems(body, part) { items[key] = inner }
         }
     }
 

@@ -51,7 +51,7 @@ extension UserTasks {
     /// give two parallel approvals by beginning with the second.
     private func overtakers(of task: UserTaskRecord, at active: ActiveElement) throws -> [Party] {
         guard active.model.namedTasks.contains(task.elementID) else { return [] }
-        let items = try LoopItems(around: active.key, in: self)
+        let items = try LoopItems(around: scopeChain(active.record), in: self)
         return try active.model.elements
             .filter { $0[extension: "exclude"]?.names("approvers").contains(task.elementID) == true }
             .flatMap { try state.answeredUserTasks(of: active.instance.key, at: $0.id) }
@@ -63,7 +63,7 @@ extension UserTasks {
     private func tasks(named ids: [String], seenFrom active: ActiveElement) throws -> [UserTaskRecord] {
         let all = try tasks(named: ids, in: active.instance.record)
         guard !all.isEmpty else { return [] }
-        let items = try LoopItems(around: active.key, in: self)
+        let items = try LoopItems(around: scopeChain(active.record), in: self)
         let listsItself = ids.contains(active.element.id) || ids.contains("*") && active.element.loop != nil
         return try all.filter { task in
             guard let loop = try items.loop(separating: task) else { return true }
