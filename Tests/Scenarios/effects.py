@@ -11,7 +11,7 @@ from mail_servers import Proxy
 
 
 class Bank(http.server.ThreadingHTTPServer):
-    """Notes each request, and responds while `is_open` is set."""
+    """Notes each request, and responds while `is_open` is set. It refuses those for `/refused`."""
 
     request_queue_size = 128
 
@@ -36,7 +36,7 @@ class Counter(http.server.BaseHTTPRequestHandler):
         self.rfile.read(int(self.headers.get("Content-Length", 0)))
         self.server.requests.append((self.path, self.headers["Idempotency-Key"]))
         self.server.is_open.wait()
-        self.send_response(204)
+        self.send_response(400 if self.path == "/refused" else 204)
         self.end_headers()
 
     do_POST = do_GET

@@ -4,7 +4,7 @@ import json
 import unittest
 
 from effects import Bank, Run, Runner, deploy
-from harness import past_release, start_thalweg, wait_for
+from harness import Thalweg, binary_under_test, past_release, start_thalweg, temporary_folder, wait_for
 
 TYPED = """<definitions xmlns="http://www.omg.org/spec/BPMN/20100524/MODEL" xmlns:zeebe="http://camunda.org/schema/zeebe/1.0"
  targetNamespace="test"><itemDefinition id="item" structureRef="receipt"/><process id="typed" isExecutable="true">
@@ -131,3 +131,62 @@ class UnknownOutcomes(unittest.TestCase):
             self.expire(run)
         (incident,) = wait_for("the incident", run.incidents)
         self.assertRegex(incident["errorMessage"], "^REFUSED: The variable 'receipt'")
+
+
+class IdempotencyKeys(unittest.TestCase):
+    def setUp(self):
+        self.bank = Bank(self.addCleanup)
+        self.bank.is_open.set()
+
+    def server(self, *options):
+        thalweg = Thalweg(temporary_folder(self.addCleanup), options=options)
+        self.addCleanup(thalweg.kill)
+        return thalweg
+
+    def deploy(self, api):
+        """The bank's response fails the step, so that it can be repeated."""
+        deploy(api, pay={"steps": [{"id": "pay", "http": {"url": f"{self.bank.url}/refused", "method": "POST"}}]})
+
+    def key(self, run):
+        """Of the run's latest attempt."""
+        wait_for("the refusal", run.incidents)
+        return self.bank.keys("/refused")[-1]
+
+    def key_of_repeat(self, run, thalweg):
+        run.api = thalweg.api
+        count = len(self.bank.requests)
+        thalweg.cli("resolve", run.incidents()[0]["incidentKey"], "--retries", "1")
+        wait_for("the repeat", lambda: len(self.bank.requests) > count)
+        return self.key(run)
+
+    def test_a_key_survives_a_restore_and_new_ones_differ(self):
+        backups = temporary_folder(self.addCleanup)
+        original, copy = (self.server("--backup-dir", str(backups), "--backup-every", "never") for _ in range(2))
+        self.deploy(original.boot().api)
+        run = Run(original.api, "pay")
+        key = self.key(run)
+        original.cli("backup")
+        original.stop()
+        copy.run("restore", "--from", str(backups), "--data", "node1")
+        self.assertEqual(self.key_of_repeat(run, copy.boot()), key)
+
+        other = self.server().boot()
+        self.deploy(other.api)
+        twin = self.key(Run(other.api, "pay"))
+        self.assertEqual(twin.split("-")[0], key.split("-")[0])
+        self.assertNotEqual(twin, key)
+
+    def test_a_key_survives_an_upgrade(self):
+        thalweg = self.server().boot_with(past_release("0.5.0", "--stored"))
+        self.deploy(thalweg.api)
+        run = Run(thalweg.api, "pay")
+        key = self.key(run)
+        thalweg.stop()
+        (thalweg.root / "node1/keep-level").touch()
+        thalweg.binary = binary_under_test()
+        self.assertEqual(self.key_of_repeat(run, thalweg.boot()), key)
+        self.assertNotIn("-", self.key(Run(thalweg.api, "pay")))
+
+        (thalweg.root / "node1/keep-level").unlink()
+        wait_for("a key with a suffix", lambda: "-" in self.key(Run(thalweg.api, "pay")))
+        self.assertEqual(self.key_of_repeat(run, thalweg), key)

@@ -35,13 +35,9 @@ enum IncidentRoutes {
         guard let action = try body.word("action", of: actions) else {
             throw Problem.invalid("'action' is missing. Send REPEAT or CONTINUE")
         }
-        var variables = try body.variables()
+        let variables = try body.variables()
         guard action == "CONTINUE" || variables.isEmpty else {
             throw Problem.invalid("A step that is repeated takes no 'variables'. Leave them out")
-        }
-        // Otherwise the step's mappings would read the `result` of an outer scope.
-        if !variables.entries.contains(where: { $0.name == "result" }) {
-            variables.entries.append(.init(name: "result", value: Array("null".utf8)))
         }
         let command = DecideOutcome(incident: key, repeats: action == "REPEAT", variables: variables)
         return try await call.perform(Command(command))

@@ -93,6 +93,24 @@ class WorkTests(BrowserTest):
 
         expect(page.locator(".card.is-bad, .has-incident")).to_have_count(0)
 
+    def test_the_operator_decides_on_an_unknown_outcome(self):
+        self.api.start("order-process", orderId="9", total=1)
+        kind = self.api.search("jobs")[0]["type"]
+        poll = {"type": kind, "timeout": 60_000, "maxJobsToActivate": 1, "withLease": True}
+        (job,) = self.api.ask("POST", "/v2/jobs/activation", poll)["jobs"]
+        key, lease = job["jobKey"], {"jobLeaseToken": job["jobLeaseToken"]}
+        self.api.ask("POST", f"/thalweg/v1/jobs/{key}/beginning", {"beginning": "ONCE", **lease})
+        self.api.ask("PATCH", f"/v2/jobs/{key}", {"changeset": {"timeout": 0}})
+        page = self.open(self.node, f"instance/{job['processInstanceKey']}")
+        expect(page.locator(".card.is-bad")).to_contain_text("Outcome unknown")
+
+        press(page, "Decide…")
+        expect(page.get_by_role("button", name="Apply", exact=True)).to_be_disabled()
+        answer(page, "Apply", What="Continue without it", Its_result='{"paid": true}')
+
+        expect(page.locator(".card.is-bad")).to_have_count(0)
+        eventually(lambda: self.api.search("jobs", jobKey=key, state="COMPLETED"))
+
     def test_an_instance_shows_each_binding_with_its_candidates(self):
         providers = [{"name": MARKUP, "job": "a", "priority": 2}, {"name": "Linde", "job": "b"}]
         with tempfile.TemporaryDirectory() as folder:

@@ -131,9 +131,13 @@ struct JobAttempts: EnginePart, EmitsEvents, UsesTransaction, UsesIncidents, Use
             throw Rejection(.invalidState, "Incident \(key) is not about an unknown outcome. Resolve it as usual")
         }
         try suspensions.checkIsRunning(job.processInstanceKey)
-        guard let variables else {
+        guard var variables else {
             _ = try jobs.updateJob(job.key, .init(retries: max(job.retries, 1)), lease: nil)
             return try incidentResolution.resolveIncident(key)
+        }
+        // Otherwise the step's mappings would read the `result` of an outer scope.
+        if job.type.hasPrefix("thalweg:"), !variables.entries.contains(where: { $0.name == "result" }) {
+            variables.entries.append(.init(name: "result", value: Array("null".utf8)))
         }
         return try jobs.completeJob(reopen(job).key, variables: variables, lease: nil)
     }

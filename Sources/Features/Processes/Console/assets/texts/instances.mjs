@@ -83,8 +83,8 @@ export const instanceTexts = {
     'incidents.resolved': ['The step runs again.', 'Der Schritt läuft erneut.'],
     'outcome.decide': ['Decide…', 'Entscheiden …'],
     'outcome.text': [
-        'The step {step} began, and its runner has not reported its end. Check in the target system whether it has had its effect.',
-        'Der Schritt {step} hat begonnen, und sein Runner hat kein Ende gemeldet. Prüfen Sie im Zielsystem, ob er gewirkt hat.',
+        'The step {step} began, but nobody has reported its end. Check in the target system whether it took effect.',
+        'Der Schritt {step} hat begonnen, aber kein Ende gemeldet. Prüfen Sie im Zielsystem, ob er gewirkt hat.',
     ],
     'outcome.action': ['What is to happen', 'Was geschehen soll'],
     'outcome.repeat': ['Repeat the step', 'Schritt wiederholen'],
