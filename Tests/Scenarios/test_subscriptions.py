@@ -109,10 +109,6 @@ class Subscriptions(Case):
         follower = self.enterContext(subprocess.Popen([*command, "--url", self.api.url], **options))
         self.addCleanup(follower.kill)
         self.assertEqual(follower.stdout.read(1), b"{")
-        # A dead letter has a copy of its event.
-        receiver.respond = lambda event: 200
-        self.thalweg.cli("subscriptions", "replay", "refusing")
-        self.assertEqual(receiver.wait_for(1), [receiver.requests[0].event])
         self.api.call("POST", f"{self.path}/seek", {"to": "latest"})
         self.publish(2)
         output, _ = follower.communicate(timeout=120)
@@ -553,6 +549,10 @@ class ServerOptions(Case):
         wait_for("the expiry", has_expired)
         for method, action in [("POST", "pull"), ("GET", "events")]:
             self.assert_refused(410, "seek", method, f"{self.path}/{action}")
+        # A dead letter has a copy of its event.
+        receiver.respond = lambda event: 200
+        self.thalweg.cli("subscriptions", "replay", "refusing")
+        self.assertEqual(receiver.wait_for(1), [receiver.requests[0].event])
         self.api.call("POST", f"{self.path}/seek", {"to": "latest"})
         self.publish(2)
         self.assertEqual(numbers(self.pull()["events"]), [2])

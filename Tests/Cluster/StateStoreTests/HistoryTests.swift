@@ -207,6 +207,26 @@ private func entries(_ range: ClosedRange<UInt64>, bytes: Int = 3) -> [HistoryEn
         #expect(found.count < 60 && found.count >= 9)
     }
 
+    @Test func `expired partitions stay for unread events while there is room`() throws {
+        // given
+        let world = try SearchWorld(seed: 5)
+        let fixture = try Fixture(world)
+        for step in 0..<4 as Range<UInt64> {
+            try fixture.archiver.append(entries: entries(step + 1...step + 1), now: GroupTime(Int64(step) * 10_000))
+        }
+        let expired = try fixture.archiver.expired(now: 1_000_000, agedBy: 1_000_000)
+        func dispensable(since time: GroupTime, room: UInt64) throws -> [GroupTime] {
+            try fixture.archiver.dispensable(expired, unreadSince: time, room: room, now: 1_000_000).map(\.start)
+        }
+
+        // then
+        #expect(try dispensable(since: 0, room: .max) == [])
+        #expect(try dispensable(since: 19_999, room: .max) == [0])
+        #expect(try dispensable(since: 20_000, room: .max) == [0, 10_000])
+        let newest = try fixture.folder.byteCount(of: try #require(expired.last))
+        #expect(try dispensable(since: 0, room: newest) == [0, 10_000, 20_000])
+    }
+
     @Test func `an idle group keeps its position though all its history expires`() throws {
         // given
         let world = try world(6, instances: 5)

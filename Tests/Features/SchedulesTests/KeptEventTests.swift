@@ -169,6 +169,25 @@ import Testing
         #expect(refusal { try save(.webhook, #","publish":{"name":"m","correlationKey":"=1 +"}"#) }.contains("FEEL"))
     }
 
+    @Test func `messages that nobody takes become dead letters, which do not stop the intake`() throws {
+        try save(.webhook, #","publish":{"name":"paid","correlationKey":"=trigger.id"}"#)
+        try send(.webhook, "a", "b", "c")
+        let (key, messages) = (try world.schedule.key, world.engine.messages.withLock { $0 })
+        #expect(messages.map(\.keptBy) == [key, key, key])
+        for (run, message) in zip(try world.runs, messages) {
+            try world.engineStep {
+                try LiveSchedule(key, in: $0)?.keep(untaken: "paid", message.order.variables, of: run.key, by: Party())
+            }
+        }
+        #expect(
+            try world.letters.map(\.runID) == ["s@a", "s@b", "s@c"] && world.runs.allSatisfy { $0.state == .failed }
+        )
+        #expect(try send(.webhook, "d") == [true])
+        try change(isReplay: true)
+        #expect(world.engine.messages.withLock { $0.map(\.correlationKey) } == ["a", "b", "c", "d", "a", "b", "c"])
+        #expect(try world.schedule.progress.untakenMessages == nil)
+    }
+
     @Test func `a batch is taken as far as the queue has room`() throws {
         try save(.plugin, #","overlap":"queue-one""#)
         let token = try #require(try EventSource.takeWatch(in: world))

@@ -162,7 +162,9 @@ enum SubscriptionRoutes {
 
     @Sendable
     private static func delete(_ call: Call) async throws -> Response {
-        let address = try call.subscriptionAddress()
+        try call.checkQuery(["tenantId", "discardUnread"])
+        let tenantID = try call.tenantID(named: call.queryText("tenantId") ?? defaultTenantID)
+        let address = SubscriptionAddress(Call.unescaped(call.parameter.utf8), tenantID: tenantID)
         if try !call.flag("discardUnread", default: false) {
             let row = try await call.subscription(ReadSubscription(address, .settings))
             if row.scheduleKey == nil, let held = try await holdings(of: row, call.deliveryContext()) {

@@ -119,6 +119,45 @@ class OperationTests(BrowserTest):
         expect(rows).to_have_count(1)
         self.assertEqual(desk.sql("erp", "SELECT name FROM item ORDER BY id"), [("of erp",), ("of shop",)])
 
+    def test_every_dialog_changes_only_what_was_edited(self):
+        desk, hook = self.desk, {"url": f"http://127.0.0.1:{self.desk.receiver.server_port}/", "concurrency": 2}
+        trigger = {"processDefinitionId": "customers", "keepRuns": 7, "description": "old"}
+        database = {"host": "db.example.com", "database": "erp", "user": "ada", "timeZone": "Europe/Berlin"}
+        resources = [
+            ("collections/kept", {"keepVersions": 50, "timeToLive": 5_400_000, "indexes": ["a.b"], "type": "customer"},
+             "Settings", {"Versions": "7"}, ("50", "7")),
+            ("secrets/kept", {"value": "first", "hosts": ["old.example.com"], "processes": ["a"]},
+             "Replace", {"Value": "second", "Hosts": "new.example.com"}, ("old", "new")),
+            ("connections/kept", {"type": "postgres", "settings": database, "secrets": {"password": "s3cr3t"}, "processes": ["a"]},
+             "Edit", {"timeZone": "Europe/Paris"}, ("Berlin", "Paris")),
+            ("subscriptions/kept", {"types": ["a"], "source": "/s", "subject": "x*", "filter": 'data = "old"', "lagAlarm": "7s",
+                                    "webhook": hook | {"headers": {"X-Shop": "north"}, "onClientError": "DEAD_LETTER"}},
+             "Edit", {"Filter": 'data = "new"'}, ("old", "new")),
+            ("schedules/kept", trigger | {"file": {"pattern": "*.csv", "stableFor": "PT9S", "collection": "arrived"}},
+             "Edit", {"Description": "new"}, ("old", "new")),
+        ]  # fmt: skip
+
+        def stored(kind):
+            if kind in ("secrets", "connections"):
+                (item,) = desk.own("POST", f"/{kind}/search", {"filter": {"name": "kept"}})["items"]
+            else:
+                item = desk.own("GET", f"/{kind}/kept")
+            changing = ("Key", "At", "Date", "cursor", "lagSeconds")
+            return json.dumps({key: value for key, value in item.get("definition", item).items() if not key.endswith(changing)}, sort_keys=True)
+
+        page = self.visit("schedules")
+        for path, settings, button, typed, (old, new) in resources:
+            with self.subTest(path):
+                kind = path.split("/")[0]
+                desk.own("PUT", f"/{path}", settings)
+                before = stored(kind)
+                self.go(page, path.replace("collections", "objects"))
+                press(page, button)
+                answer(page, "Save", **typed)
+                self.assertEqual(stored(kind), before.replace(old, new))
+                self.assertIn(old, before)
+                desk.own("DELETE", f"/{path}")
+
     def test_webhooks_get_new_secrets(self):
         desk = self.desk
         page = self.visit("subscriptions/erp")
