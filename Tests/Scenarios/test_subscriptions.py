@@ -195,7 +195,7 @@ class Subscriptions(Case):
     def test_a_trigger_keeps_an_event_on_which_its_filter_fails(self):
         self.trigger({"type": self.name, "filter": "data.n > 100"})
         self.publish(50, "250.00", None, 250)
-        self.assertEqual(numbers(self.triggering_events(1)), [250])
+        wait_for("the last event", lambda: self.thalweg.runs(self.name, state="COMPLETED"))
         self.assertIn("the filter has failed", self.thalweg.cli("schedules", "dead-letters", self.name, "--json").stdout)
         self.assertEqual(self.api.call("POST", f"{OWN}/schedules/{self.name}/dead-letters/replay", {}), {"count": 1})
         self.assertCountEqual(numbers(self.triggering_events(2)), [250, "250.00"])

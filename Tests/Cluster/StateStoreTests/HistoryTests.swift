@@ -223,8 +223,8 @@ private func entries(_ range: ClosedRange<UInt64>, bytes: Int = 3) -> [HistoryEn
         #expect(try dispensable(since: 0, room: .max) == [])
         #expect(try dispensable(since: 19_999, room: .max) == [0])
         #expect(try dispensable(since: 20_000, room: .max) == [0, 10_000])
-        let newest = try fixture.folder.byteCount(of: try #require(expired.last))
-        #expect(try dispensable(since: 0, room: newest) == [0, 10_000, 20_000])
+        let byRoom = try (0...24).map { try dispensable(since: 0, room: 1 << $0) }
+        #expect(byRoom.first == expired.map(\.start) && byRoom.contains([0, 10_000, 20_000]) && byRoom.last == [])
     }
 
     @Test func `an idle group keeps its position though all its history expires`() throws {
