@@ -160,10 +160,14 @@ class RunAgain(unittest.TestCase):
         self.work("open", True)
         third = self.again(self.work("orders", False))
         self.assertEqual(place(third), ".failed")
+        # A later file of that name waits for it.
+        (folder / "may.csv").write_text("id\n2\n")
+        self.await_runs("orders", ("RUNNING", third), ("QUEUED", None))
         self.work("open", True)
         self.work("orders", True)
 
-        self.await_runs("orders", ("COMPLETED", third))
+        self.assertNotEqual(self.work("open", True), third)
+        self.assertEqual(self.site.runs("orders")[0]["state"], "COMPLETED")
         wait_for("the move", lambda: list(folder.glob(".done/*may.csv")) and not list(folder.glob(".failed/*")))
 
     def test_repeated_request_starts_one_run(self):

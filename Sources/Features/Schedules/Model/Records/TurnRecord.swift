@@ -11,7 +11,7 @@ package struct TurnRecord: Hashable, Sendable {
         /// It is queued behind another.
         case behind = 1
         case running = 2
-        /// It is a dead letter, and holds up nothing.
+        /// It is a dead letter or may be run again, and holds up nothing.
         case kept = 3
     }
 

@@ -47,7 +47,7 @@ extension LiveSchedule {
 
     /// Lets the next run of the same key start.
     ///
-    /// - Parameter isKept: whether it is a dead letter now.
+    /// - Parameter isKept: whether it may come back, as a dead letter does.
     func endTurn(_ run: Key, isKept: Bool = false) throws {
         guard let turn = try turns.get(run) else { return }
         try move(turn, to: isKept ? .kept : nil)

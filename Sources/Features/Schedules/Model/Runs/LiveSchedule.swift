@@ -66,6 +66,7 @@ final class LiveSchedule {
         for run in surplus {
             try transaction.emit(RunRemoved(run.key))
             try noteDropped(run)
+            if run.awaitsRepair { try endTurn(run.key) }
         }
         progress.over -= Int64(surplus.count)
     }
@@ -317,7 +318,7 @@ final class LiveSchedule {
         (run.state, run.reason, run.endedAt, run.variables) = (outcome, reason ?? run.reason, now, [])
         try transaction.emit(RunSaved(run))
         let isKept = try outcome == .failed && state.isDeadLetter(run.key)
-        try endTurn(run.key, isKept: isKept)
+        try endTurn(run.key, isKept: isKept || run.awaitsRepair)
         if run.cause.isEvent, !isKept { try transaction.releaseObjects(of: run.key) }
         if outcome == .completed { try noteSuccess() }
         try announceEnd(of: run)

@@ -50,6 +50,13 @@ extension LiveSchedule {
                         + "Wait, or cancel one"
                 )
             }
+            try retakeTurn(run.key)
+            guard try state.rows(TurnRecord.self).get(run.key)?.stage != .behind else {
+                throw Rejection(
+                    .invalidState,
+                    "Another run of '\(row.name)' has the same name or key. Wait for its end"
+                )
+            }
             if kept != nil { progress.over -= 1 }
             progress.queued += 1
             (run.reason, run.endedAt) = (nil, nil)
@@ -57,6 +64,9 @@ extension LiveSchedule {
         }
         run.instanceKey = nil
         try transaction.emit(RunSaved(run))
+        if let event = creation.variables.entries.first(where: { $0.name == Triggers.variable })?.value {
+            try transaction.holdObjects(namedIn: event, cause: run.cause, tenantID: row.tenantID, for: run.key)
+        }
         try reopenDelivery(of: run, for: &creation.variables)
         return run.key
     }
@@ -95,6 +105,7 @@ extension LiveSchedule {
         guard var delivery = try state.rows(DeliveryRecord.self).get(run.key) else { return }
         delivery.repeatsUntil = max(delivery.repeatsUntil, now + (try definition.memory) * 1_000)
         delivery.expiresAt = max(delivery.expiresAt, delivery.repeatsUntil)
+        if delivery.claim == nil { delivery.outcome = nil }
         try transaction.emit(DeliverySaved(delivery))
         guard let claim = delivery.claim, let outcome = delivery.outcome,
             var trigger = variables.object(Triggers.variable),
@@ -108,6 +119,11 @@ extension LiveSchedule {
         variables.entries.removeAll { $0.name == Triggers.variable }
         variables.entries.append(.init(name: Triggers.variable, value: value))
     }
+}
+
+extension RunRecord {
+    /// Whether its instance has ended without completing. It keeps its place among the runs of its key.
+    var awaitsRepair: Bool { instanceKey != nil && (state == .failed || state == .canceled) }
 }
 
 extension VariableDocument {
