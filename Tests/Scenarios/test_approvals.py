@@ -114,7 +114,7 @@ class Approvals(unittest.TestCase):
             "yearly": {"cron": "0 0 1 1 *", "timeZone": "UTC"},
             "asked": {"event": {"type": "asked"}},
             "stored": {"object": {"collection": "claims"}},
-            "ended": {"event": {"type": "thalweg.instance.completed", "filter": 'processdefinitionid = "ask-end"'}},
+            "ended": {"event": {"type": "thalweg.instance.completed", "filter": 'data.processDefinitionId = "ask-end"'}},
         }.items():
             cls.api.call("PUT", f"{OWN}/schedules/{name}", {"processDefinitionId": "any", "overlap": "allow"} | trigger)
 
