@@ -288,11 +288,8 @@ enum JobRoutes {
             do {
                 return try await report(call)
             } catch let problem as Problem where problem.status == 400 || problem.status == 413 {
-                let note = NoteJobRefusal(
-                    try call.key("jobKey"),
-                    lease: try? call.object().lease(),
-                    reason: problem.detail
-                )
+                let reason = String(problem.detail.trimmingPrefix(#/Command '\w+' rejected with code '\w+': /#))
+                let note = NoteJobRefusal(try call.key("jobKey"), lease: try? call.object().lease(), reason: reason)
                 _ = try? await call.submitFurther(Command(note))
                 throw problem
             }
