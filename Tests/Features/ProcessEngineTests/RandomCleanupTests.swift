@@ -68,7 +68,7 @@ private struct RandomBundles {
         case 11, 12: return "{parallel: [\(inner()), \(inner())]\(options)}"
         case 13, 14: return "{race: [\(inner()), \(inner())]\(options)}"
         case 15:
-            let item = step(depth: depth - 1, at: "\(at) + \".\" + string(i\(number))")
+            let item = step(depth: depth - 1, at: "\(at) + \"/i\" + string(i\(number))")
             let concurrency = 1 + random.next(below: 3)
             return "{each: [1, 2, 3], as: i\(number), concurrency: \(concurrency), steps: [\(item)]\(options)}"
         default:
@@ -84,7 +84,7 @@ private struct RandomBundles {
 private struct RandomWorkers {
     let engine: EngineHarness
     var random: SplitMix64
-    /// What workers have done, like `effect /3.1/7`.
+    /// What workers have done, like `effect /3/i1/7`.
     private(set) var story: [String] = []
     private var taken: [Answer.ActivatedJob] = []
     private var refused: [String] = []
