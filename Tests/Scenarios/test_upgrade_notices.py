@@ -45,12 +45,18 @@ EXPECTED = [
     ("outcome-unknown", "nightly", ["export", "plain"]),
     ("query-whole", "drawn", ["find"]),
     ("query-zone", "zoned", []),
+    ("schedule-times", "plain", []),
+    ("schedule-times", "yearly", []),
     ("schedule-variables", "yearly", ["region"]),
+    ("schedule-zone", "plain", []),
+    ("schedule-zone", "yearly", []),
     ("script-stops", "nightly", ["export"]),
     ("sync-compares", "nightly", ["copy"]),
     ("sync-digits", "nightly", ["copy", "mirror"]),
     ("sync-keeps", "nightly", ["copy"]),
     ("sync-quarantine", "nightly", ["copy", "mirror"]),
+    ("trigger-older-file", "arrivals", []),
+    ("trigger-order", "arrivals", []),
     ("trigger-pattern-case", "arrivals", []),
 ]
 

@@ -74,7 +74,7 @@ package final class Watch: Sendable {
     package let settings: JSONValue
     /// Its attempt holds the trigger's connection, and has a higher `number` than that of every earlier holder.
     package let context: JobContext
-    /// Whether the trigger is deleted. Its watcher delivers what waits, and then saves a cursor to say so.
+    /// Whether the trigger is deleted. Its watcher delivers what waits, and then sets `isDrained` in the cursor.
     package let isEnding: Bool
     private let channel: any WatchChannel
     private let stored: Mutex<JSONValue>

@@ -160,7 +160,7 @@ private final class Trial {
         // The watcher of a deleted database trigger reports that nothing waits.
         if source == .database, let token = try EventSource.takeWatch(in: world) {
             var report = DeliverWatchedEvent(target, token: token, sequence: 1)
-            report.cursor = Array("1".utf8)
+            report.cursor = Array(#"{"isDrained":true}"#.utf8)
             try world.send(report)
         }
         serial += 1

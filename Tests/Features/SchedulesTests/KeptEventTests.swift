@@ -136,6 +136,22 @@ import Testing
         #expect(try world.state.schedule("s", tenantID: defaultTenantID) == nil)
     }
 
+    @Test func `a deleted database trigger stays until its watcher has delivered what waits`() throws {
+        try EventSource.prepare(world, tenantID: defaultTenantID)
+        try save(.database, of: "quick")
+        func report(_ cursor: String) throws {
+            let token = try #require(try EventSource.takeWatch(in: world))
+            var command = DeliverWatchedEvent(address, token: token, sequence: 1)
+            command.cursor = Array(cursor.utf8)
+            try world.send(command)
+        }
+        try report(#"{"changeTable":""}"#)
+        try world.send(DeleteSchedule(address))
+        #expect(try send(.database, "waiting") == [true] && world.started == ["s@waiting"])
+        try report(#"{"isDrained":true}"#)
+        #expect(try world.state.schedule("s", tenantID: defaultTenantID) == nil)
+    }
+
     @Test func `only --discard-unread deletes dead letters and a paused queue`() throws {
         try save(.webhook)
         try world.send(PauseSchedule(address, reason: nil, dropsQueued: false))

@@ -78,7 +78,9 @@ package struct DatabaseWatcher: TriggerWatcher {
     /// Nothing reads the change table of a deleted trigger afterwards.
     private mutating func finish() throws {
         try deliverWaiting()
-        try session.attempt.wait { [watch] in try await watch.save(cursor: .string("drained")) }
+        var cursor = watch.cursor.objectValue ?? JSONObject()
+        cursor.set("isDrained", .bool(true))
+        try session.attempt.wait { [watch, cursor] in try await watch.save(cursor: .object(cursor)) }
     }
 
     /// Delivers what the change table holds now, if there is one.

@@ -66,7 +66,7 @@ extension LiveSchedule {
         if isFullOfLetters { return .letters }
         guard progress.queued > 0 else { return nil }
         if try row.limits.queued > 0 && !hasRoom { return .queue }
-        return !goesOn && readyCount > 0 && !progress.mustCancel ? .running : nil
+        return !goesOn && readyCount > 0 && row.limits.running > 1 ? .running : nil
     }
 
     /// After an outage of the cluster every report has lapsed, so the nodes get time to repeat theirs.

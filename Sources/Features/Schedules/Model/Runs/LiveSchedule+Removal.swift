@@ -1,4 +1,5 @@
 import Identifiers
+import JSON
 import Objects
 import Records
 import Runners
@@ -31,10 +32,10 @@ extension LiveSchedule {
         }
     }
 
-    /// The watcher of a deleted trigger saves a cursor once it has delivered the changes that were waiting.
+    /// The watcher of a deleted trigger says in its cursor when it has delivered the changes that were waiting.
     func endDrainedWatch() throws {
         guard progress.isRemoved == true, let watch = try watch,
-            try state.rows(WatchCursorRecord.self).get(row.key) != nil
+            try state.rows(WatchCursorRecord.self).get(row.key)?.members["isDrained"] != nil
                 || state.connection(watch.connection, tenantID: row.tenantID) == nil
         else { return }
         try removeWatch()
