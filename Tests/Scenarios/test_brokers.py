@@ -268,6 +268,18 @@ class RabbitMQ(Case):
         self.assertEqual(self.thalweg.api.call("GET", f"{OWN}/objects/events/{name}"), body)
         self.assertIn("'headers' cannot be read", self.letters(1)[0]["failure"])
 
+    def test_a_dead_letter_keeps_its_stored_body(self):
+        api, events = self.thalweg.api, f"{OWN}/collections/events"
+        api.call("PUT", events, {"timeToLive": 4000})
+        self.addCleanup(api.call, "PUT", events, {})
+        self.watch(RABBIT)
+        RABBIT.send(self.name, [b"{" * 2_500_000])
+        path = self.letters(1)[0]["variables"]["trigger"]["bodyPath"]
+        api.call("PUT", f"{OWN}/objects/events/control", {})
+        wait_for("the expiry of a later object", lambda: api.send("GET", f"{OWN}/objects/events/control")[0] == 404)
+        name = path.removeprefix("object://").split("?")[0]
+        self.assertEqual(self.thalweg.cli("objects", "get", name).stdout, "{" * 2_500_000)
+
     def test_a_backlog_of_large_messages_stays_within_the_memory(self):
         self.thalweg = server(self.addCleanup, [RABBIT])
         folder = temporary_folder(self.addCleanup)

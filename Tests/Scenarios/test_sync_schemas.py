@@ -5,7 +5,7 @@ import re
 import unittest
 
 from databases import PASSWORD, MariaDB, Postgres, SQLite
-from harness import PROJECT, start_thalweg, wait_for
+from harness import PROJECT, long, start_thalweg, wait_for
 from syncs import Sync, insert, serial, unique, writes
 
 
@@ -404,6 +404,30 @@ class SchemaTests(unittest.TestCase):
         wait_for("both changes", lambda: len(keys()) == 2)
         self.assertCountEqual(keys(), [None, {"id": "longer"}])
         self.assertIn("Its triggers on watched still record", self.thalweg.cli("schedules", "delete", "gap").stdout)
+
+    @long
+    def test_two_clusters_watch_one_table_under_one_name(self):
+        clusters = [start_thalweg(self.addCleanup) for _ in "ab"]
+        databases = {"pg": self.pg, "my": self.my}
+        for name, database in databases.items():
+            database.sql("create table shared (id integer primary key)")
+            for thalweg in clusters:
+                database.register(thalweg)
+                thalweg.api.deploy({"seen.bundle.yaml": "name: seen\nsteps: [{id: seen, set: 1}]"})
+                trigger = {"connection": name, "table": "shared"}
+                thalweg.apply_schedules(**{name: {"processDefinitionId": "seen", "database": trigger}})
+        for thalweg in clusters:
+            wait_for("the watchers", lambda api=thalweg.api: len(api.search("/thalweg/v1/schedules", state="ACTIVE")) == 2)
+        for number in range(40):
+            databases["pg" if number % 2 else "my"].sql(f"insert into shared values ({number})")
+
+        def keys(api):
+            found = api.search("/v2/variables", name="trigger")
+            return [change["key"]["id"] for variable in found for change in json.loads(variable["value"])["changes"]]
+
+        for thalweg in clusters:
+            wait_for("all changes", lambda api=thalweg.api: len(keys(api)) >= 40)
+            self.assertCountEqual(keys(thalweg.api), range(40))
 
     def test_the_tables_of_the_manual_serve_a_user_who_may_not_create_any(self):
         page = (PROJECT / "docs/reference/databases.md").read_text()
