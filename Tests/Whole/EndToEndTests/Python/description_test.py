@@ -191,6 +191,7 @@ def walk_retries():
     step("GET /thalweg/v1/bundles/{processDefinitionKey}/inputs", **mended)
     step("POST /thalweg/v1/process-instances/{processInstanceKey}/retry", {}, processInstanceKey=runs[0]["processInstanceKey"])
     assert step("POST /thalweg/v1/bundles/{processDefinitionKey}/retries", {}, **mended)["items"]
+    step("POST /thalweg/v1/process-instances/{processInstanceKey}/rerun", {"cancel": True}, processInstanceKey=runs[0]["processInstanceKey"])
 
 
 def walk_changes():
