@@ -96,9 +96,9 @@ class Runner:
 
 
 class Run:
-    def __init__(self, api, name, **variables):
+    def __init__(self, api, process, **variables):
         self.api = api
-        body = {"processDefinitionId": name, "variables": variables}
+        body = {"processDefinitionId": process, "variables": variables}
         self.key = api.call("POST", "/v2/process-instances", body)["processInstanceKey"]
 
     def find(self, kind, **conditions):

@@ -36,7 +36,7 @@ class EffectsOnce(unittest.TestCase):
         self.thalweg = thalweg = start_thalweg(self.addCleanup, nodes=3, runner=False)
         self.api, self.bank, self.smtp = thalweg.api, Bank(self.addCleanup), SMTPServer(self.addCleanup)
         self.bank.is_open.set()
-        self.runner = Runner(self.addCleanup, thalweg, "--lease", "4s").start()
+        self.runner = Runner(self.addCleanup, thalweg, "--lease", "8s" if LONG else "30s").start()
         for table in TABLES:
             self.sql(f"create table {table} (name text {'primary key' if table in ('source', 'copy') else ''})")
         thalweg.set_connection("books", "sqlite", {"path": thalweg.files / "books.db"})
@@ -125,9 +125,10 @@ class EffectsOnce(unittest.TestCase):
 
     # The faults. Each comes while results are on their way, and ends with a runner that works.
 
-    def crash(self, _):
+    def crash(self, runs):
         self.runner.kill()
         self.runner.mend()
+        self.end_leases(runs, is_dead=True)
         self.runner.start()
 
     def stop(self, _):
@@ -138,13 +139,13 @@ class EffectsOnce(unittest.TestCase):
 
     def freeze(self, runs):
         self.runner.freeze()
-        self.wait_for_leases(runs)
+        self.end_leases(runs)
         self.runner.mend()
         self.runner.thaw()
 
     def cut_off(self, runs):
         self.runner.marker = b""
-        self.wait_for_leases(runs)
+        self.end_leases(runs)
         self.runner.mend()
 
     def suspend(self, runs):
@@ -152,9 +153,11 @@ class EffectsOnce(unittest.TestCase):
         for run in chosen:
             run.change("suspension")
         self.runner.mend()
-        self.wait_for_leases(chosen)
+        self.end_leases(chosen)
         for run in chosen:
             run.change("resumption")
+        # A suspended instance has refused the results of harmless jobs.
+        self.end_leases(chosen)
 
     def kill_leader(self, _):
         """Not the node that the runner and this test use."""
@@ -165,9 +168,18 @@ class EffectsOnce(unittest.TestCase):
         self.thalweg.kill_node(node)
         self.thalweg.restart_node(node)
 
-    def wait_for_leases(self, runs):
-        keys = {"$in": [run.key for run in runs]}
-        wait_for("the leases", lambda: not any(job["deadline"] and job["state"] != "COMPLETED" for job in self.api.search("/v2/jobs", processInstanceKey=keys)))
+    def end_leases(self, runs, is_dead=False):
+        """A long test waits for that. A short one ends the leases of the jobs that nobody works on any more."""
+
+        def leased():
+            jobs = self.api.search("/v2/jobs", processInstanceKey={"$in": [run.key for run in runs]})
+            return [job["jobKey"] for job in jobs if job["deadline"] and job["state"] != "COMPLETED"]
+
+        if LONG:
+            return wait_for("the end of the leases", lambda: not leased())
+        for key in leased():
+            if is_dead or key.encode() in b"".join(list(self.runner.held)):
+                self.api.send("PATCH", f"/v2/jobs/{key}", {"changeset": {"timeout": 0}})
 
     # The test
 

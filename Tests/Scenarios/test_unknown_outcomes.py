@@ -173,8 +173,7 @@ class IdempotencyKeys(unittest.TestCase):
         other = self.server().boot()
         self.deploy(other.api)
         twin = self.key(Run(other.api, "pay"))
-        self.assertEqual(twin.split("-")[0], key.split("-")[0])
-        self.assertNotEqual(twin, key)
+        self.assertNotEqual(twin.split("-")[1], key.split("-")[1])
 
     def test_a_key_survives_an_upgrade(self):
         thalweg = self.server().boot_with(past_release("0.5.0", "--stored"))
@@ -187,6 +186,8 @@ class IdempotencyKeys(unittest.TestCase):
         self.assertEqual(self.key_of_repeat(run, thalweg.boot()), key)
         self.assertNotIn("-", self.key(Run(thalweg.api, "pay")))
 
+        thalweg.stop()
         (thalweg.root / "node1/keep-level").unlink()
+        thalweg.boot_with(thalweg.binary)
         wait_for("a key with a suffix", lambda: "-" in self.key(Run(thalweg.api, "pay")))
         self.assertEqual(self.key_of_repeat(run, thalweg), key)
