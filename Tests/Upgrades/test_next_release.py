@@ -96,7 +96,7 @@ class NextReleaseTests(FixtureCase):
             damaged = bytearray(state.read_bytes())
             damaged[2000] ^= 1
             state.write_bytes(damaged)
-            for command in (["upgrade", "check", NEXT], ["serve", "--port", "0", NEXT]):
+            for command in (["upgrade", "check", NEXT], ["serve", "--port", "0", "--auth", NEXT]):
                 result = attempt(site, *command)
                 self.assertNotEqual(result.returncode, 0)
                 self.assertIn("damaged", result.stderr)

@@ -3,11 +3,13 @@ import Authentication
 import CommandParsing
 import FileStores
 import IdentityFeature
+import InstalledFeatures
 import Logs
 import Node
 import Runner
 import SettingLayers
 import SettingsFeature
+import StateMachine
 
 /// Fills the options that the command line leaves open from the data folder (`docs/internals/node.md`).
 extension ServeCommand: LayeredArguments {
@@ -31,6 +33,8 @@ extension ServeCommand: LayeredArguments {
 
     private static func requireProtection(by layers: OptionLayers, data: String) throws {
         if let objection = layers.protections.objection(to: layers.words, folder: data) {
+            // No option would help a folder of a newer release.
+            _ = try FolderLevel(of: data, supported: Installation.installed.catalogue.featureLevel)
             throw ValidationError(objection)
         }
     }

@@ -113,7 +113,7 @@ package struct Keyring: Hashable, Codable, Sendable {
         return next
     }
 
-    /// The later step, the newer kit and all offered keys. The order of merging does not matter, so all nodes come to agree.
+    /// The later step, the newer kit and all offered keys. The order does not matter, so all nodes come to agree.
     package func merged(with other: Keyring) -> Keyring {
         var result = (other.generation, other.authorityID) > (generation, authorityID) ? other : self
         result.kit = (other.kit?.time ?? 0) > (kit?.time ?? 0) ? other.kit : kit

@@ -35,7 +35,7 @@ package struct LocalUsers: Sendable {
         let who = user.map { "and not the user with the id \($0)" }
         let hidden =
             user == nil && self.hidesRunner
-            ? ". For the package's runner, set PrivateUsers=no in the server's unit, and run 'systemctl restart thalweg'"
+            ? ". For the package's runner, set PrivateUsers=no in the server's unit, and restart that"
             : ""
         return .forbidden(
             "This server has no logins, so it serves only its own user and root, "
