@@ -16,19 +16,15 @@ struct SubscriptionCursor {
     init(_ position: EventCursor, of row: EventSubscriptionRecord) { (epoch, self.position) = (row.epoch, position) }
 
     init?(_ text: String) {
-        let halves = text.split(separator: "~", maxSplits: 1, omittingEmptySubsequences: false)
-        if halves.count == 2 {
-            guard let number = Int64(halves[1]) else { return nil }
-            letter = Key(number)
-        }
-        let parts = halves[0].split(separator: "-", maxSplits: 1)
-        guard parts.count == 2, let number = Int64(parts[0]), let position = EventCursor(String(parts[1])) else {
-            return nil
-        }
-        (epoch, self.position) = (Key(number), position)
+        let parts = text.split(separator: "-", maxSplits: 1)
+        guard parts.count == 2, let position = EventCursor(String(parts[1])) else { return nil }
+        let head = parts[0].split(separator: ".", maxSplits: 1, omittingEmptySubsequences: false)
+        let keys = head.compactMap { Int64($0) }.map { Key($0) }
+        guard keys.count == head.count else { return nil }
+        (epoch, letter, self.position) = (keys[0], keys.dropFirst().first, position)
     }
 
-    var text: String { "\(epoch.rawValue)-\(position.text)" + (letter.map { "~\($0.rawValue)" } ?? "") }
+    var text: String { "\(epoch.rawValue)\(letter.map { ".\($0.rawValue)" } ?? "")-\(position.text)" }
 }
 
 extension Call {
