@@ -121,6 +121,23 @@ class ReminderTests(unittest.TestCase):
         ]:
             self.assertRegex(self.transform(rows[:1], target | change).failure(), message)
 
+    def test_a_bundle_without_a_zone_takes_that_of_its_schedule(self):
+        late = '"2027-01-31T23:30:00Z"'
+        to = {"format": "jsonl", "formats": {"at": "dd. HH:mm"}}
+        steps = [
+            {"id": "made", "transform": {"from": {"rows": [{}]}, "map": f"{{now: string(now()), at: {late}}}", "to": to}},
+            {"id": "seen", "set": f'=[string(now()), format date({late}, "dd. HH:mm"), from json(made.text)]'},
+        ]
+        times = {"cron": "30 0 * * *", "timeZone": "Pacific/Kiritimati", "startsAt": "2099-01-01T00:00"}
+        for name, own, offset, shown in (("follows", {}, "+14:00", "01. 13:30"), ("stays", {"timeZone": "Asia/Tokyo"}, "+09:00", "01. 08:30")):
+            self.thalweg.api.deploy({f"{name}.bundle.yaml": json.dumps({"name": name, "steps": steps} | own)})
+            self.thalweg.apply_schedules(**{name: {"processDefinitionId": name} | times})
+            self.thalweg.cli("schedules", "run", name)
+            (run,) = wait_for("the run", lambda name=name: self.thalweg.runs(name, state="COMPLETED"))
+            (seen,) = self.thalweg.api.search("/v2/variables", processInstanceKey=run["processInstanceKey"], name="seen")
+            now, formatted, row = json.loads(seen["value"])
+            self.assertEqual([now[-6:], row["now"][-6:], formatted, row["at"]], [offset, offset, shown, shown])
+
     def test_a_bundle_has_a_time_zone(self):
         late = '"2027-01-31T23:30:00Z"'
         row = {"from": {"rows": [{}]}, "map": f"{{day: today ( ), at: {late}}}"}
