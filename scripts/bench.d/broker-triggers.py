@@ -78,7 +78,7 @@ def drain(broker: Any, count: int) -> tuple[float, float, float]:
         brokers.install(thalweg, broker)
         settings = broker.create(name, PARTITIONS) if broker.name == "kafka" else broker.create(name)
         plugin = {"trigger": f"{broker.name}.messages", "connection": broker.name, "with": settings}
-        api.call("PUT", SCHEDULE, {"processDefinitionId": "empty", "plugin": plugin})
+        api.call("PUT", SCHEDULE, {"processDefinitionId": "empty", "plugin": plugin, "overlap": "allow"})
         if broker.name == "mqtt":
             broker.wait_for_subscription(name)
         api.call("POST", f"{SCHEDULE}/pause", {})
