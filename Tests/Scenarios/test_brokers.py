@@ -386,7 +386,7 @@ class Mqtt(Case):
             self.assertFalse(self.publish(MQTT, message)["noSubscribers"])
             got = client.received.get(timeout=TIMEOUT_SECONDS)
         self.assertEqual((got.payload.decode(), got.qos), ("größer", 1))
-        self.assertRegex(dict(got.properties.UserProperty)["idempotency-key"], r"^\d+/\d+$")
+        self.assertRegex(dict(got.properties.UserProperty)["idempotency-key"], r"^\d+/\d+-[0-9a-f]{10}$")
 
 
 class Faults(Case):
@@ -401,7 +401,7 @@ class Faults(Case):
         def save(**definition):
             for self.name, broker in names.items():
                 settings = broker.create(self.name) | ({} if broker is KAFKA else {"idFrom": "body"})
-                self.save(broker, settings, process="one-task", **definition)
+                self.save(broker, settings, process="one-task", overlap="allow", **definition)
 
         def send():
             numbers = range(len(sent), len(sent) + generator.randint(20, 40))
