@@ -5,8 +5,9 @@ import json
 import signal
 import subprocess
 import threading
+import uuid
 
-from harness import freeze, wait_for
+from harness import freeze, settled, wait_for
 from mail_servers import Proxy
 
 
@@ -99,7 +100,8 @@ class Run:
     def __init__(self, api, process, **variables):
         self.api = api
         body = {"processDefinitionId": process, "variables": variables}
-        self.key = api.call("POST", "/v2/process-instances", body)["processInstanceKey"]
+        headers = {"Idempotency-Key": uuid.uuid4().hex}
+        self.key = settled(lambda: api.send("POST", "/v2/process-instances", body, headers=headers))[1]["processInstanceKey"]
 
     def find(self, kind, **conditions):
         return self.api.search(f"/v2/{kind}", processInstanceKey=self.key, **conditions)
