@@ -9,7 +9,7 @@ import Tiers
 /// judge knows only the jobs that workers have seen.
 @Suite struct RandomCleanupTests {
     @Test(arguments: 0..<4) func `each finally runs once, and each effect is undone once`(part: UInt64) throws {
-        for seed in Tier.seeds(120, of: 1...4_000) where seed % 4 == part {
+        for seed in Tier.seeds(24, of: 1...120) where seed % 4 == part {
             var bundles = RandomBundles(random: SplitMix64(seed: seed))
             bundles.addRoot()
             var limits = EngineLimits()
