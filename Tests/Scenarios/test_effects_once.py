@@ -6,6 +6,7 @@ No step has `retry`, so no effect may happen twice. THALWEG_CRASH_SEED chooses t
 import random
 import re
 import sqlite3
+import time
 import unittest
 from collections import namedtuple
 from contextlib import closing
@@ -186,7 +187,9 @@ class EffectsOnce(unittest.TestCase):
     def play(self, number, fault, results):
         self.runner.hold(b"/completion")
         runs = {kind: Run(self.api, kind, name=f"{kind}-{number}-") for kind in self.kinds}
-        wait_for("the results", lambda: len(self.runner.held) >= results)
+        # After the first round, this only chooses a moment. `check` finds a job that never runs.
+        latest = time.monotonic() + (10 if number else TIMEOUT_SECONDS)
+        wait_for("the results", lambda: len(self.runner.held) >= results or time.monotonic() > latest)
         fault(list(runs.values()))
         for name, run in runs.items():
             with self.subTest(name, seed=SEED, round=number, fault=fault.__name__):
