@@ -97,7 +97,10 @@ final class ArrivalTrial {
         #expect(days.sorted() == all)
         try world.jump(seconds: 2 * 3_600)
         #expect(try world.state.rows(ObjectRecord.self).scan(limit: 1).isEmpty)
-        #expect(try world.state.rows(TurnRecord.self).scan(limit: 1).isEmpty)
+        // Only a failed run keeps its place, since it may be run again.
+        let failed = try world.runs.filter { $0.state == .failed }.map(\.key)
+        let turns = try world.state.rows(TurnRecord.self).scan(limit: .max)
+        #expect(turns.allSatisfy { $0.stage == .kept && failed.contains($0.key) })
     }
 
     private func pause(_ isPause: Bool) throws {
