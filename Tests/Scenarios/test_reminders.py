@@ -138,6 +138,20 @@ class ReminderTests(unittest.TestCase):
             now, formatted, row = json.loads(seen["value"])
             self.assertEqual([now[-6:], row["now"][-6:], formatted, row["at"]], [offset, offset, shown, shown])
 
+    def test_the_default_of_an_input_has_the_zone_of_the_schedule(self):
+        inputs = {"at": {"type": "string", "default": "=string(now())"}, "day": {"type": "date", "default": "=today()"}}
+        inner = {"name": "inner", "inputs": inputs, "steps": [{"id": "seen", "set": "=[at, day]"}]}
+        outer = inner | {"name": "outer", "steps": [{"id": "called", "call": "inner"}, {"id": "both", "set": "=[[at, day], called.seen]"}]}
+        times = {"processDefinitionId": "outer", "cron": "30 0 * * *", "startsAt": "2099-01-01T00:00"}
+        self.thalweg.api.deploy({f"{bundle['name']}.bundle.yaml": json.dumps(bundle) for bundle in (inner, outer)})
+        # At any hour, one of the two has another day than UTC.
+        for name, zone, offset in (("east", "Pacific/Kiritimati", "+14:00"), ("west", "Pacific/Pago_Pago", "-11:00")):
+            self.thalweg.apply_schedules(**{name: times | {"timeZone": zone}})
+            self.thalweg.cli("schedules", "run", name)
+            (run,) = wait_for("the run", lambda name=name: self.thalweg.runs(name, state="COMPLETED"))
+            (both,) = self.thalweg.api.search("/v2/variables", processInstanceKey=run["processInstanceKey"], name="both")
+            self.assertEqual([(at[-6:], at[:10] == day) for at, day in json.loads(both["value"])], [(offset, True)] * 2)
+
     def test_a_bundle_has_a_time_zone(self):
         late = '"2027-01-31T23:30:00Z"'
         row = {"from": {"rows": [{}]}, "map": f"{{day: today ( ), at: {late}}}"}

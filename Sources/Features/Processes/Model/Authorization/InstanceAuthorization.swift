@@ -171,7 +171,10 @@ struct InstanceAuthorization: EnginePart, EmitsEvents, UsesTransaction, UsesChan
         guard let authorization = process.model.authorization else { return }
         var variables = creation.variables
         // An input may be among the unknown ones. Invalid inputs fail each start anyway.
-        do { variables = try mappings.withInputs(variables, of: process, named: []) } catch is StepFailure {}
+        let zone = expressions.zoneOfRun(creation)
+        do {
+            variables = try mappings.withInputs(variables, of: process, named: [], runZone: zone)
+        } catch is StepFailure {}
         let facts = InstanceFacts(starting: process, with: variables, in: self)
         _ = try Self.allowing(.start, by: authorization, for: access, facts) { source in
             try !changeCache.condition(source).mentions(unknown) && facts.holds(source)

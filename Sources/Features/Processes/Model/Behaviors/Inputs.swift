@@ -26,12 +26,17 @@ extension Mappings {
 
     /// The first variables of an instance, checked and with the defaults of the inputs that its process declares.
     ///
-    /// - Parameter named: the variables that the caller has chosen for this process, where it also passes on others.
-    ///   Those must be inputs of a bundle.
+    /// - Parameters:
+    ///   - named: the variables that the caller has chosen for this process, where it also passes on others. Those
+    ///     must be inputs of a bundle.
+    ///   - runZone: that of the run's schedule, so that a default of `today()` is the day that the steps see.
     /// - Throws: `StepFailure`, with a line for each input that is unknown, missing or wrong.
-    func withInputs(_ given: VariableDocument, of process: CompiledProcess, named: [String]? = nil) throws
-        -> VariableDocument
-    {
+    func withInputs(
+        _ given: VariableDocument,
+        of process: CompiledProcess,
+        named: [String]? = nil,
+        runZone: @autoclosure () throws -> String?
+    ) throws -> VariableDocument {
         let inputs = process.model.elements[0].inputs
         if process.model.isBundle, let name = Self.strangers(named ?? given.entries.map(\.name), in: process).first {
             let names = inputs.map(\.name).joined(separator: ", ")
@@ -55,8 +60,9 @@ extension Mappings {
             let place = document.entries.firstIndex { $0.name.hasSameBytes(as: input.name) }
             var json = place.map { document.entries[$0].value } ?? Array("null".utf8)
             if json.elementsEqual("null".utf8), let fallback = input.fallback {
+                let zone = process.model.takesScheduleZone ? try runZone() : nil
                 json = VariableConversion.json(
-                    of: try expressions.evaluateStatic(fallback, process: process, variables: earlier)
+                    of: try expressions.evaluateStatic(fallback, process: process, variables: earlier, zone: zone)
                 )
                 if let place { document.entries.remove(at: place) }
                 document.entries.append(.init(name: input.name, value: json))

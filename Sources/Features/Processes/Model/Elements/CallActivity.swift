@@ -33,7 +33,12 @@ struct CallActivityBehavior: ElementBehavior {
         let given = try execution.regionVariables.withoutPlaceholders(visible, chain: chain, in: active.instance)
         // A compiled call may hold all its values in `_with` first.
         let named = active.element.inputMappings.map { $0.target[0] }.filter { $0 != "_with" }
-        let variables = try execution.mappings.withInputs(given, of: called, named: named)
+        let variables = try execution.mappings.withInputs(
+            given,
+            of: called,
+            named: named,
+            runZone: try execution.expressions.zoneOfRun(active.instance.record)
+        )
         let child = execution.newKey()
         try execution.lifecycle.enterActivated(&active, waitsFor: child)
         try execution.triggers.openTriggers(triggers, for: active)

@@ -214,7 +214,8 @@ struct Expressions: EnginePart, EmitsEvents, UsesTransaction, UsesOutputCollecti
     func evaluateStatic(
         _ expression: ModelExpression,
         process: CompiledProcess,
-        variables: FEELContext = FEELContext()
+        variables: FEELContext = FEELContext(),
+        zone: String? = nil
     ) throws -> FEELValue {
         memory.expressions.lastEvaluation = nil
         switch expression {
@@ -228,7 +229,7 @@ struct Expressions: EnginePart, EmitsEvents, UsesTransaction, UsesOutputCollecti
                 overlay: Dictionary(variables.entries.map { (TextID($0.key), $0.value) }) { $1 }
             )
             do {
-                let value = try run(try process.expression(source), lookup).value
+                let value = try run(try process.expression(source), lookup, zone: zone).value
                 if let failure = lookup.failure { throw failure }
                 return value
             } catch let failure as FEELEvaluationError {

@@ -28,15 +28,31 @@ extension Expressions {
         return JSONValue.object(all).serialized()
     }
 
-    /// Called instances have the tags of their caller. The element `_zone` begins a bundle that has a zone.
-    private func scheduleZone(of instance: ProcessInstanceRecord) throws -> String? {
-        let model = try process(instance.definitionKey).model
+    /// The zone of the schedule behind an instance's run. Called instances have the tags of their caller.
+    func zoneOfRun(_ instance: ProcessInstanceRecord) throws -> String? {
         let root = instance.rootInstanceKey
-        guard model.isBundle, model.index(of: "_zone") == nil,
-            instance.tags.contains(where: { $0.hasPrefix("schedule:") }),
-            let variable = try state.variable("schedule", scope: root, processInstance: root),
-            let value = try outputCollections.currentValue(of: variable)
-        else { return nil }
+        return try Self.zone(tags: instance.tags) {
+            try state.variable("schedule", scope: root, processInstance: root)
+                .flatMap { try outputCollections.currentValue(of: $0) }
+        }
+    }
+
+    /// The same for a run that does not exist yet.
+    func zoneOfRun(_ creation: Command.CreateInstance) -> String? {
+        Self.zone(tags: creation.tags) { creation.variables.entries.first { $0.name == "schedule" }?.value }
+    }
+
+    private static func zone(tags: [String], schedule: () throws -> [UInt8]?) rethrows -> String? {
+        guard tags.contains(where: { $0.hasPrefix("schedule:") }), let value = try schedule() else { return nil }
         return (try? JSONParser.parse(value))?.objectValue?["timeZone"]?.stringValue
     }
+
+    private func scheduleZone(of instance: ProcessInstanceRecord) throws -> String? {
+        try process(instance.definitionKey).model.takesScheduleZone ? zoneOfRun(instance) : nil
+    }
+}
+
+extension ProcessModel {
+    /// The element `_zone` begins a bundle that has a zone.
+    var takesScheduleZone: Bool { isBundle && index(of: "_zone") == nil }
 }

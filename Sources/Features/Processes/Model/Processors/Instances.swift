@@ -2,9 +2,9 @@ import BPMNModel
 import Records
 
 /// Creates, cancels and deletes process instances, and sets their variables for clients.
-struct Instances: EnginePart, EmitsEvents, QueuesSteps, UsesTransaction, UsesDataTypes, UsesInstanceAuthorization,
-    UsesLifecycle, UsesMappings, UsesModifications, UsesPlacements, UsesRuntimeInstructions, UsesServiceNodes,
-    UsesSlots, UsesSuspensions, UsesTriggers, UsesUndo, UsesUserTasks, UsesVariables
+struct Instances: EnginePart, EmitsEvents, QueuesSteps, UsesTransaction, UsesDataTypes, UsesExpressions,
+    UsesInstanceAuthorization, UsesLifecycle, UsesMappings, UsesModifications, UsesPlacements, UsesRuntimeInstructions,
+    UsesServiceNodes, UsesSlots, UsesSuspensions, UsesTriggers, UsesUndo, UsesUserTasks, UsesVariables
 {
     let core: Core<Self>
 
@@ -38,7 +38,7 @@ struct Instances: EnginePart, EmitsEvents, QueuesSteps, UsesTransaction, UsesDat
         if let businessID = command.businessID, replaced == nil { try checkIsFree(businessID, for: definition) }
         let variables: VariableDocument
         do {
-            variables = try mappings.withInputs(command.variables, of: process)
+            variables = try mappings.withInputs(command.variables, of: process, runZone: expressions.zoneOfRun(command))
         } catch let failure as StepFailure {
             throw Rejection(.invalidArgument, failure.message)
         }

@@ -75,7 +75,7 @@ private struct Move {
 
 /// Carries out `RetryRun`.
 struct RunRetries: EnginePart, QueuesSteps, UsesTransaction, UsesIncidentResolution, UsesJobAttempts,
-    UsesInstanceAuthorization,
+    UsesExpressions, UsesInstanceAuthorization,
     UsesInstances, UsesLifecycle, UsesMappings, UsesMigrations, UsesModelChanges, UsesModifications, UsesPlacements,
     UsesVariables
 {
@@ -165,7 +165,7 @@ struct RunRetries: EnginePart, QueuesSteps, UsesTransaction, UsesIncidentResolut
             all.entries.append(.init(name: name, value: own.value))
         }
         do {
-            return try mappings.withInputs(all, of: move.target)
+            return try mappings.withInputs(all, of: move.target, runZone: expressions.zoneOfRun(run.record))
         } catch let failure as StepFailure {
             throw move.refusal([failure.message], advice: "Pass these inputs with the retry")
         }
