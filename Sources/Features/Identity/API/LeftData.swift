@@ -14,9 +14,10 @@ extension Call {
         for view in views {
             let filter = SearchFilter.compare(field: view.position("tenantId"), .equal, values: [.text(tenantID)])
             let request = SearchRequest(view: view, filter: filter, limit: 1)
-            guard try await !self.backend.queries.search(request, consistency: .linearizable).rows.isEmpty else {
-                continue
+            let page = try await self.seeingAll.queries { queries, _ in
+                try await queries.search(request, consistency: .linearizable)
             }
+            guard !page.rows.isEmpty else { continue }
             throw Problem(
                 status: 409,
                 title: "ALREADY_EXISTS",
