@@ -38,6 +38,11 @@ class DropFolders(unittest.TestCase):
         files = [("january.csv", "1"), ("january (1).csv", "1"), ("february.csv", "2")]
         self.assertEqual([self.deliver(*file) for file in files], [1, 1, 2])
 
+    def test_a_missing_process_is_not_reported_as_a_missing_trigger(self):
+        text = "schedules: {early: {processDefinitionId: later, file: {}}}"
+        error = self.thalweg.cli("schedules", "apply", "-", input=text, check=False).stderr
+        self.assertIn("schedule early was refused: There is no process 'later'", error)
+
     def test_names_count_until_the_setting_changes(self):
         self.watch("names")
         self.assertEqual([self.deliver(name, "1") for name in ("a.csv", "b.csv")], [1, 2])
@@ -52,6 +57,7 @@ class DropFolders(unittest.TestCase):
             print("half", file=file, flush=True)
             wait_for("the reason", lambda: "still open for writing" in self.reason())
             self.assertEqual((self.thalweg.runs(self.name), self.schedule()["folder"]), ([], str(self.folder)))
+        self.assertIn(f"folder: {self.folder}\n", self.thalweg.cli("schedules", "show", self.name).stdout)
         done = wait_for("its run", lambda: next(self.folder.glob(".done/*"), None))
         # As a writer on another machine would, whom the node cannot see.
         with done.open("a") as file:

@@ -28,7 +28,7 @@ struct SchedulesCommand: AsyncParsableCommand {
         @Option(name: .customLong("process"), help: ArgumentHelp("Filter by BPMN process id.", valueName: "id"))
         var processID: String?
 
-        @Option(help: "Only in this state: active, paused, finished or broken.")
+        @Option(help: "Only in this state: starting, active, paused, finished or broken.")
         var state: String?
 
         @OptionGroup var list: ListOptions

@@ -35,7 +35,14 @@ extension Session {
 
     /// Creates or changes one, and says which of the two it was.
     func save(_ collection: ScheduleCollection, _ name: String, _ definition: JSONValue) async throws {
-        let answer = try await self.connection.send(self.request(.put, collection, name, body: definition))
+        let answer: JSONValue
+        do {
+            answer = try await self.connection.send(self.request(.put, collection, name, body: definition))
+        } catch let failure as ClientFailure where failure.status == 404 {
+            // What is missing is something that the definition names.
+            let message = failure.message.replacing("was not found", with: "was refused", maxReplacements: 1)
+            throw ClientFailure(code: failure.code, message: message, status: failure.status)
+        }
         let result = answer.text("result")
         let filter = definition.member("event")?.member("filter")?.stringValue
         let findings = filter.map(FEELChecker.findings(inEventFilter:)) ?? []
@@ -59,7 +66,8 @@ extension Session {
             var table = Table(format.columns)
             table.append(format.cells(item))
             let definition = String(decoding: (item.member("definition") ?? .null).serializedPretty(), as: UTF8.self)
-            return table.lines(fitting: self.terminal.width) + ["", TerminalText.sanitizedLines(definition)]
+            let folder = item.member("folder")?.stringValue.map { ["", TerminalText.sanitized("folder: " + $0)] } ?? []
+            return table.lines(fitting: self.terminal.width) + folder + ["", TerminalText.sanitizedLines(definition)]
         }
     }
 }
