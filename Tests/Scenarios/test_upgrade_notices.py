@@ -1,7 +1,9 @@
 """Before an upgrade from the last release, an operator learns what may change for the deployed bundles, models and connections."""
 
+import base64
 import json
 import shutil
+import subprocess
 import unittest
 
 from harness import Thalweg, binary_under_test, past_release, temporary_folder
@@ -51,6 +53,7 @@ EXPECTED = [
     ("schedule-zone", "plain", []),
     ("schedule-zone", "yearly", []),
     ("script-stops", "nightly", ["export"]),
+    ("server-own-user", "this server", []),
     ("sync-compares", "nightly", ["copy"]),
     ("sync-digits", "nightly", ["copy", "mirror"]),
     ("sync-keeps", "nightly", ["copy"]),
@@ -124,6 +127,57 @@ class UpgradeNoticeTests(unittest.TestCase):
             self.thalweg.set_connection(name, *CONNECTIONS["local"])
         stored = {item["name"]: item["settings"] for item in self.thalweg.api.search("/thalweg/v1/connections")}
         self.assertEqual([stored[name]["timeZone"] for name in ("local", "remote", "new")], ["UTC", "UTC", "server"])
+
+
+class AccessNoticeTests(unittest.TestCase):
+    FILES = """name: files
+strict: true
+steps:
+  - {id: local, file: {action: read, path: in.csv}}
+  - {id: stored, file: {action: read, path: "object://in/in.csv"}}
+  - {id: raised, shell: sudo true}
+  - {id: told, message: {name: done, correlationKey: a}}
+"""
+    LOOP = """<definitions xmlns="http://www.omg.org/spec/BPMN/20100524/MODEL" xmlns:zeebe="http://camunda.org/schema/zeebe/1.0"
+ xmlns:thalweg="urn:thalweg:bpmn:1" targetNamespace="test"><process id="loop" isExecutable="true"><startEvent id="start"/>
+<sequenceFlow id="flow" sourceRef="start" targetRef="sign"/><userTask id="sign"><extensionElements><zeebe:userTask/>
+<thalweg:exclude approvers="sign"/></extensionElements><multiInstanceLoopCharacteristics><extensionElements>
+<zeebe:loopCharacteristics inputCollection="=items"/></extensionElements></multiInstanceLoopCharacteristics></userTask>
+</process></definitions>"""
+
+    def test_a_server_whose_logins_are_a_setting(self):
+        thalweg = Thalweg(temporary_folder(self.addCleanup), options=["--lake", "lake"])
+        self.addCleanup(thalweg.kill)
+        thalweg.boot_with(past_release("0.5.0")).api.deploy({"loop.bpmn": self.LOOP, "files.bundle.yaml": self.FILES})
+        thalweg.cli("settings", "set", "auth", "true")
+        thalweg.cli("settings", "set", "multi-tenancy", "true")
+        thalweg.stop()
+        api = thalweg.boot_with(past_release("0.5.0")).api
+        api.call("POST", "/v2/setup/user", {"username": "ada", "password": "my own password"})
+        api.authorization = "Basic " + base64.b64encode(b"ada:my own password").decode()
+        api.call("POST", "/v2/tenants", {"tenantId": "south", "name": "South"})
+        api.call("PUT", "/v2/tenants/south/users/ada")
+        api.deploy({"files.bundle.yaml": self.FILES}, "south")
+        thalweg.stop()
+        thalweg.binary = binary_under_test()
+
+        report = json.loads(thalweg.run("upgrade", "check", "--data", "node1", "--json"))
+
+        found = [(item["change"], item["tenantId"], item["places"]) for item in report["mayChange"]]
+        expected = [
+            ("approval-item", "<default>", []),
+            ("requester-kept", "<default>", ["told"]),
+            ("requester-kept", "south", ["told"]),
+            ("script-confined", "<default>", ["raised"]),
+            ("script-confined", "south", ["raised"]),
+            ("server-lake", "<default>", []),
+            ("server-own-runner", "<default>", []),
+            ("tenant-folder", "south", ["local", "raised"]),
+        ]
+        self.assertEqual([item for item in found if item[0] not in ("message-buffered", "outcome-unknown")], expected)
+        rescue = [thalweg.binary, "serve", "--data", "node1", "--port", "0", "--ignore-settings"]
+        refused = subprocess.run(rescue, cwd=thalweg.root, capture_output=True, text=True, timeout=120, check=False)
+        self.assertIn("has had logins", refused.stderr)
 
 
 if __name__ == "__main__":

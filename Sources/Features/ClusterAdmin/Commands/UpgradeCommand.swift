@@ -1,6 +1,7 @@
 import CommandLineClient
 import CommandParsing
 import Node
+import SettingLayers
 import StateMachine
 import StateStore
 
@@ -71,6 +72,7 @@ struct UpgradeCheckCommand: ParsableCommand {
             }
         }
         var report = try product.importReport(data) ?? UpgradeReport(survey(), schema.catalogue)
+        if let options = Protections.lastOptions(in: data) { notices.addServer(options: options) }
         if report.writtenBy != product.version { report.notices = notices }
         report.version = product.version
         report.supportedLevel = schema.catalogue.featureLevel.rawValue

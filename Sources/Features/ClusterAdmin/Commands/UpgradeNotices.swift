@@ -46,6 +46,27 @@ struct UpgradeNotices {
                 )
             }
         }
+        do { addServer(options: try await Self.settings(on: connection)) } catch {
+            problems.append("The settings could not be read: \((error as? ClientFailure)?.message ?? "\(error)")")
+        }
+    }
+
+    mutating func addServer(options: [String: [String]]) {
+        notices += ServerChanges.affecting(options).map {
+            Notice(change: $0, kind: "server", tenantID: "<default>", name: "this server", places: [])
+        }
+    }
+
+    /// The values that the nodes have in force. The API does not show options that cannot be settings.
+    private static func settings(on connection: ServerConnection) async throws -> [String: [String]] {
+        let list = try await connection.send(APIRequest(.get, "settings", root: APIRequest.ownRoot, about: "settings"))
+        var options: [String: [String]] = [:]
+        for item in list.member("items")?.arrayValue ?? [] {
+            options[item.text("name")] = item.member("nodes")?.arrayValue?.compactMap {
+                $0.member("value")?.stringValue
+            }
+        }
+        return options
     }
 
     private mutating func read(_ topic: UpgradeTopic, on connection: ServerConnection) async throws {
@@ -68,6 +89,7 @@ struct UpgradeNotices {
 
     private mutating func add(_ name: String, of tenantID: String, content: [UInt8], _ topic: UpgradeTopic) {
         for (change, found) in Dictionary(grouping: topic.findings(name, content), by: { $0.change }) {
+            if change.sparesDefaultTenant, tenantID == "<default>" { continue }
             let places = found.map { $0.place }.filter { !$0.isEmpty }
             notices.append(Notice(change: change, kind: topic.kind, tenantID: tenantID, name: name, places: places))
         }

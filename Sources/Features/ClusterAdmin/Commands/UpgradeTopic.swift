@@ -7,9 +7,10 @@ package struct DefaultChange: Hashable, Sendable {
     let id: String
     let text: String
     let remedy: String
+    let sparesDefaultTenant: Bool
 
-    package init(_ id: String, _ text: String, remedy: String) {
-        (self.id, self.text, self.remedy) = (id, text, remedy)
+    package init(_ id: String, _ text: String, remedy: String, sparesDefaultTenant: Bool = false) {
+        (self.id, self.text, self.remedy, self.sparesDefaultTenant) = (id, text, remedy, sparesDefaultTenant)
     }
 }
 

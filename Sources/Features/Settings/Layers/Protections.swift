@@ -45,7 +45,15 @@ package struct Protections: SettingsFile {
 
     /// A folder that was restored, or last served by release 0.5.0, has only the options of its last start.
     package init(folder: String) throws {
-        self = try Self.load(from: folder) ?? Self((try? DataFolder.lastOptions(in: folder)) ?? [:])
+        self = try Self.load(from: folder) ?? Self(Self.lastOptions(in: folder) ?? [:])
+    }
+
+    /// The options of a folder's last start, with the settings that apply to it; nil if it has recorded none.
+    package static func lastOptions(in folder: String) -> [String: [String]]? {
+        guard let own = try? DataFolder.lastOptions(in: folder) else { return nil }
+        let entries = (try? StoredSettings.load(from: folder))?.entries ?? []
+        let settings = entries.filter { $0.site == nil || $0.site == own["site"]?.last }.map { ($0.name, $0.values) }
+        return Dictionary(settings) { $1 }.merging(own) { $1 }
     }
 
     package func adding(_ other: Protections) -> Protections {

@@ -7,8 +7,11 @@ struct StepChange: Sendable {
     let affects: @Sendable (DeployedStep) -> Bool
 
     init(_ id: String, _ text: String, remedy: String, affects: @escaping @Sendable (DeployedStep) -> Bool) {
-        change = DefaultChange(id, text, remedy: remedy)
-        self.affects = affects
+        self.init(DefaultChange(id, text, remedy: remedy), affects: affects)
+    }
+
+    init(_ change: DefaultChange, affects: @escaping @Sendable (DeployedStep) -> Bool) {
+        (self.change, self.affects) = (change, affects)
     }
 }
 
@@ -73,11 +76,9 @@ enum ProcessChanges {
             "A query shows times with a zone in the bundle's zone, not in UTC.",
             remedy: "Deploy it again, for 'sql' and loops. Pass such a time to a database as '{timestamp: …}'."
         ) { $0.has("timeZone") && $0.mentions(#""query":""#) },
-        StepChange(
-            "approval-item",
-            "In a loop, 'excludeApprovers' and 'completedBy' mean the approval of the same item.",
-            remedy: "To exclude the approvers of all items, put the approval after the loop."
-        ) { $0.mentions(#""each":"#) && ["excludeApprovers", "completedBy"].contains(where: $0.mentions) },
+        StepChange(AccessChanges.sameItem) {
+            $0.mentions(#""each":"#) && ["excludeApprovers", "completedBy"].contains(where: $0.mentions)
+        },
         StepChange(
             "result-whole",
             "A program's output and an event's body are whole. 'isOutputCut' is gone, and 'bodyPath' is seldom set.",
@@ -85,7 +86,7 @@ enum ProcessChanges {
         ) { ["isOutputCut", "bodyPath", "textPath", "htmlPath", "eventPath"].contains(where: $0.mentions) },
     ]
 
-    static let ofSteps = jobs + files + LoadChanges.ofSteps + SyncChanges.ofSteps
+    static let ofSteps = jobs + files + LoadChanges.ofSteps + SyncChanges.ofSteps + AccessChanges.ofSteps
 
     private static let jobs = [
         StepChange(

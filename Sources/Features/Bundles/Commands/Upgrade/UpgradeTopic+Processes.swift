@@ -7,7 +7,7 @@ import CommandLineClient
 import JSON
 
 extension UpgradeTopic {
-    /// The latest version of each bundle, and of each model that has built-in jobs.
+    /// The latest version of each bundle, and of each model that has built-in jobs or approvals.
     package static var processes: UpgradeTopic {
         var search = SearchRequest(
             collection: "/process-definitions",
@@ -52,10 +52,11 @@ extension UpgradeTopic {
     }
 
     private static func findings(ofModel file: [UInt8], named name: String) -> [Finding] {
-        guard file.firstRange(of: "thalweg:".utf8) != nil,
+        guard ["thalweg:", "completedBy"].contains(where: { file.firstRange(of: $0.utf8) != nil }),
             let resource = try? BPMNParser.parse(file, resourceName: name + ".bpmn", isDeployed: true),
             let model = resource.processes.first(where: { $0.id == name })
         else { return [] }
         return ProcessChanges.ofSteps.findings(in: DeployedStep.all(in: model))
+            + AccessChanges.findings(in: model, source: file)
     }
 }
