@@ -16,7 +16,10 @@ x-container: &container
 x-node: &node
   <<: *container
   entrypoint: [thalweg-node]
-  command: [--secrets-key-file, /etc/thalweg/secrets.key, --backup-dir, /var/backups/thalweg]
+  command:
+    - --secrets-key-file=/etc/thalweg/secrets.key
+    - --backup-dir=/var/backups/thalweg
+    - --backup-key-file=/etc/thalweg/backup.key
   environment:
     # FOUND=yes only for the first start.
     THALWEG_FIRST_MEMBERS: ${FOUND:+1=node1:9301,2=node2:9301,3=node3:9301}
@@ -37,6 +40,7 @@ services:
       - backups1:/var/backups/thalweg
       - ./certs/node1:/etc/thalweg/certs:ro
       - ./certs/secrets.key:/etc/thalweg/secrets.key:ro
+      - ./certs/backup.key:/etc/thalweg/backup.key:ro
   node2:
     <<: *node
     ports: ["127.0.0.1:8082:8080"]
@@ -45,6 +49,7 @@ services:
       - backups2:/var/backups/thalweg
       - ./certs/node2:/etc/thalweg/certs:ro
       - ./certs/secrets.key:/etc/thalweg/secrets.key:ro
+      - ./certs/backup.key:/etc/thalweg/backup.key:ro
   node3:
     <<: *node
     ports: ["127.0.0.1:8083:8080"]
@@ -53,6 +58,7 @@ services:
       - backups3:/var/backups/thalweg
       - ./certs/node3:/etc/thalweg/certs:ro
       - ./certs/secrets.key:/etc/thalweg/secrets.key:ro
+      - ./certs/backup.key:/etc/thalweg/backup.key:ro
   runner:
     <<: *container
     entrypoint: [thalweg, runner]

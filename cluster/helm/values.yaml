@@ -9,7 +9,7 @@ image:
 found: false
 # The node of each pod. One whose volume was lost needs a new id.
 nodeIds: [1, 2, 3]
-# A Secret with ca.pem, secrets.key, and nodeN.pem and nodeN.key for each id.
+# A Secret with ca.pem, secrets.key, backup.key, and nodeN.pem and nodeN.key for each id.
 certificates: thalweg-certs
 
 node:

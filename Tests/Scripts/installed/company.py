@@ -123,6 +123,8 @@ class Company(unittest.TestCase):
         token_file = ["--setup-token-file", "/var/lib/thalweg/data/setup-token", "--url", "https://localhost:8080"]
         engine.execute(nodes[0], "thalweg", "admin", "init", "root", *token_file, typed=PASSWORD + "\n")
         login = {"THALWEG_USER": "root", "THALWEG_PASSWORD": PASSWORD}
+        backup = "thalweg backup --url https://localhost:8080; thalweg backup verify /var/backups/thalweg 2>&1 || true"
+        self.assertIn("encrypted", engine.execute(nodes[0], "sh", "-ec", backup, **login).split("\n", 1)[1])
         guide = (PROJECT / "docs/guides/runners.md").read_text()
         account = re.search(r"thalweg users create runner[^`]*", guide)[0]
         token = engine.execute(nodes[0], "sh", "-ec", account + "thalweg tokens create --user runner", **login).split()[

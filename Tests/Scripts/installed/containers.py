@@ -11,6 +11,7 @@ import yaml
 from harness import PROJECT, wait_for
 
 USER = 65532
+KEYS = ("secrets.key", "backup.key")
 # Arguments: the image, then a source and a target for each mount, then "--" and the command.
 ENTER = f"""root=$1; shift
 mount --bind -o ro "$root" "$root" && mount -t proc proc "$root/proc" && mount --rbind /dev "$root/dev" || exit
@@ -43,8 +44,9 @@ class Container:
 def make_certificates(hosts, folder):
     path = f"{Path(os.environ['THALWEG_BINARY']).parent}:{os.environ['PATH']}"
     run(PROJECT / "cluster/make-certificates", hosts, folder, env=os.environ | {"PATH": path})
-    (folder / "secrets.key").write_text(os.urandom(32).hex())
-    (folder / "secrets.key").chmod(0o600)
+    for name in KEYS:
+        (folder / name).write_text(os.urandom(32).hex())
+        (folder / name).chmod(0o600)
     run("chown", "-R", f"{USER}:{USER}", folder)
 
 
@@ -68,7 +70,7 @@ def from_helm(work):
     chart = PROJECT / "cluster/helm"
     run("helm", "lint", "--strict", chart)
     make_certificates(chart / "hosts", work / "certs")
-    secret = {"ca.pem": work / "certs/ca/ca.pem", "secrets.key": work / "certs/secrets.key"}
+    secret = {"ca.pem": work / "certs/ca/ca.pem"} | {name: work / "certs" / name for name in KEYS}
     secret |= {f"{path.parent.name}{path.suffix}": path for path in work.glob("certs/node*/node.*")}
     for item in yaml.safe_load_all(run("helm", "template", "thalweg", chart, "--set", "found=true").replace("$$", "$")):
         for number in range(item["spec"].get("replicas", 0)):

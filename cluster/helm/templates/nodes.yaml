@@ -32,7 +32,11 @@ spec:
       containers:
         - name: node
           {{- include "thalweg.container" . | nindent 10 }}
-          command: [thalweg-node, --secrets-key-file, /etc/thalweg/certs/secrets.key, --backup-dir, /var/backups/thalweg]
+          command:
+            - thalweg-node
+            - --secrets-key-file=/etc/thalweg/certs/secrets.key
+            - --backup-dir=/var/backups/thalweg
+            - --backup-key-file=/etc/thalweg/certs/backup.key
           args: {{ include "thalweg.arguments" .Values.node.options }}
           env:
             - {name: THALWEG_POD, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
@@ -76,6 +80,7 @@ spec:
             items:
               - {key: ca.pem, path: ca.pem}
               - {key: secrets.key, path: secrets.key}
+              - {key: backup.key, path: backup.key}
               {{- range .Values.nodeIds }}
               - {key: ca.pem, path: node{{ . }}/ca.pem}
               - {key: node{{ . }}.pem, path: node{{ . }}/node.pem}
