@@ -12,7 +12,7 @@ from mail_servers import Proxy
 
 
 class Bank(http.server.ThreadingHTTPServer):
-    """Notes each request, and responds while `is_open` is set. It refuses those for `/refused`."""
+    """Notes each request, and responds while `is_open` is set. It refuses `/refused`, and hangs up on `/dropped`."""
 
     request_queue_size = 128
 
@@ -36,6 +36,8 @@ class Counter(http.server.BaseHTTPRequestHandler):
     def do_GET(self):
         self.rfile.read(int(self.headers.get("Content-Length", 0)))
         self.server.requests.append((self.path, self.headers["Idempotency-Key"]))
+        if self.path == "/dropped":
+            return
         self.server.is_open.wait()
         self.send_response(400 if self.path == "/refused" else 204)
         self.end_headers()

@@ -50,6 +50,10 @@ class UnknownOutcomes(unittest.TestCase):
         self.runner.start()
         stopped = {name: self.at_work(name) for name in ("repeated", "continued", "answered")}
         stopped["narrow"] = self.at_work("narrow", retry={"retryOn": ["HTTP_429"]})
+        called = {"steps": [{"http": {"url": f"{self.bank.url}/called", "method": "POST"}}]}
+        deploy(self.api, called=called, caller={"steps": [{"call": "called"}]})
+        caller = Run(self.api, "caller")
+        wait_for("the request", lambda: self.bank.keys("/called"))
         going_on = {"read": self.at_work("read", method="GET"), "allowed": self.at_work("allowed", retry=2)}
         self.runner.hold(b"/beginning")
         unbegun = self.begin("unbegun")
@@ -66,12 +70,19 @@ class UnknownOutcomes(unittest.TestCase):
         unbegun.finish()
         self.assertRegex(*self.bank.keys("/unbegun"), rf"^{unbegun.key}/\d+-[0-9a-f]{{10}}$")
         keys = {name: self.unknown(run) for name, run in stopped.items()}
+        of_called = {"filter": {"processDefinitionId": "called"}}
+        wait_for("the incident", lambda: self.api.call("POST", "/v2/incidents/search", of_called)["items"])
 
         # Neither an ordinary repair nor one of many at once repeats it.
         self.assertIn("--repeat or --continue", self.thalweg.cli("resolve", keys["narrow"], check=False).stderr)
         self.thalweg.cli("resolve", "--process", "narrow", "--yes", check=False)
         self.assertIn("is unknown", self.thalweg.cli("bundles", "retry", stopped["narrow"].key, check=False).stderr)
         self.assertEqual(self.unknown(stopped["narrow"]), keys["narrow"])
+        for run in (stopped["narrow"], caller):
+            for options in ((), ("--cancel",), ("--keep",)):
+                self.assertIn("is unknown", self.thalweg.cli("bundles", "rerun", run.key, *options, check=False).stderr)
+        bare = self.thalweg.cli("resolve", keys["answered"], "--continue", "--variables", '{"status": 201}', check=False)
+        self.assertIn("no 'result'", bare.stderr)
 
         self.thalweg.cli("resolve", keys["repeated"], "--repeat")
         self.thalweg.cli("resolve", keys["continued"], "--continue")
@@ -81,6 +92,15 @@ class UnknownOutcomes(unittest.TestCase):
         self.assertEqual(self.paid(stopped["answered"]), {"status": 201})
         self.assertEqual([len(self.bank.keys(f"/{name}")) for name in stopped], [2, 1, 1, 1])
         self.assertEqual(len(set(self.bank.keys("/repeated"))), 1)
+
+    def test_a_request_without_a_response_says_that_it_may_have_had_its_effect(self):
+        self.runner.start()
+        for method in ("POST", "GET"):
+            for name, code, options in (("dropped", "NETWORK", {}), ("slow", "TIMEOUT", {"timeout": "2s"})):
+                with self.subTest(method=method, name=name):
+                    (incident,) = wait_for("the incident", self.begin(name, method, **options).incidents)
+                    self.assertIn(code, incident["errorMessage"])
+                    self.assertEqual("may have had its effect" in incident["errorMessage"], method == "POST")
 
     def test_a_runner_that_returns_settles_the_incident(self):
         self.runner.start()

@@ -193,7 +193,8 @@ struct LeasedWork: JobWork {
             if now >= leaseEnd { return Self.leaseOver }
             if now >= end {
                 let limit = DurationArgument(milliseconds: Int64(timeout.wholeMilliseconds))
-                return .failure(JobFailure("TIMEOUT", "the attempt took longer than \(limit)"))
+                let doubt = attempt.hasActed ? JobFailure.possibleEffect : ""
+                return .failure(JobFailure("TIMEOUT", "the attempt took longer than \(limit)\(doubt)"))
             }
             let wait = min(Self.watchInterval, min(end, leaseEnd) - now)
             guard (try? await Task.sleep(for: .milliseconds(wait))) != nil else { return nil }

@@ -73,7 +73,8 @@ package final class WebClient: JobResource {
         try hosts.check(url)
         try attempt.check()
         let isLogin = url == URL(string: attempt.connection?.settings["tokenUrl"] ?? "")
-        if !RequestMethod(rawValue: method).isRetrieval, !isLogin { attempt.noteEffect() }
+        let hasEffect = !RequestMethod(rawValue: method).isRetrieval && !isLogin
+        if hasEffect { attempt.noteEffect() }
         var request = OutboundRequest(
             RequestMethod(rawValue: method),
             url.absoluteString,
@@ -90,7 +91,7 @@ package final class WebClient: JobResource {
             return try await client.send(request)
         } catch {
             let proxy = WebTarget(request.url).flatMap(proxies.variable)
-            throw error as? JobFailure ?? Self.failure(error, url, proxy: proxy)
+            throw error as? JobFailure ?? Self.failure(error, url, proxy: proxy, hasEffect: hasEffect)
         }
     }
 
@@ -151,13 +152,14 @@ package final class WebClient: JobResource {
         return bytes
     }
 
-    private static func failure(_ error: any Error, _ url: URL, proxy: String?) -> JobFailure {
+    private static func failure(_ error: any Error, _ url: URL, proxy: String?, hasEffect: Bool) -> JobFailure {
         var reason = "\(error)"
         if case .tls(.untrusted(let refusal))? = (error as? OutboundFailure)?.reason, refusal.lacksAuthority {
             reason += "; see --trust, or a connection's 'ca'"
         }
         let route = proxy.map { " through \($0)" } ?? ""
-        return JobFailure("NETWORK", "no answer from \(url.origin?.host ?? "")\(route): \(reason.prefix(500))")
+        let doubt = hasEffect && (error as? OutboundFailure)?.isUnsent == false ? JobFailure.possibleEffect : ""
+        return JobFailure("NETWORK", "no answer from \(url.origin?.host ?? "")\(route): \(reason.prefix(500))\(doubt)")
     }
 
     // MARK: Logins

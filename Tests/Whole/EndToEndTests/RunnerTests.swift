@@ -115,8 +115,8 @@ import Tiers
 
             try await user.deployBuiltIn(timeout: "PT0.3S")
             #expect(
-                try await user.outcome("shell", #"{"script":"sleep 600"}"#)
-                    == .string("TIMEOUT: the attempt took longer than 300ms")
+                try await user.outcome("shell", #"{"script":"sleep 600"}"#).stringValue?
+                    .hasPrefix("TIMEOUT: the attempt took longer than 300ms") == true
             )
 
             try await user.deployBuiltIn()

@@ -26,6 +26,9 @@ package struct JobFailure: Error, Equatable, Sendable, CustomStringConvertible {
 
     package var description: String { "\(code): \(text)" }
 
+    /// Ends the text if the other system may have done the work without saying so.
+    package static let possibleEffect = ". It may have had its effect, so check before you repeat it"
+
     /// The job's arguments are wrong.
     package static func invalid(_ text: String) -> JobFailure { JobFailure("INVALID", text, isFinal: true) }
 

@@ -137,6 +137,10 @@ struct JobAttempts: EnginePart, EmitsEvents, UsesTransaction, UsesIncidents, Use
         }
         // Otherwise the step's mappings would read the `result` of an outer scope.
         if job.type.hasPrefix("thalweg:"), !variables.entries.contains(where: { $0.name == "result" }) {
+            guard variables.entries.isEmpty else {
+                let advice = #"Give the step's result as the variable 'result', like {"result": {"status": 201}}"#
+                throw Rejection(.invalidArgument, "The variables have no 'result'. \(advice)")
+            }
             variables.entries.append(.init(name: "result", value: Array("null".utf8)))
         }
         return try jobs.completeJob(reopen(job).key, variables: variables, lease: nil)
@@ -150,6 +154,15 @@ struct JobAttempts: EnginePart, EmitsEvents, UsesTransaction, UsesIncidents, Use
             "The outcome of '\(job.elementID)' is unknown. Check whether it has had its effect, then choose in the "
                 + "console, or run: thalweg resolve \(key) with --repeat or --continue"
         )
+    }
+
+    /// The same for all steps of a root instance, and of those that it has called.
+    func checkOutcomesAreKnown(under root: Key) throws {
+        let called = try state.rows(ProcessInstanceRecord.self).scan(ProcessInstanceRecord.root, [.key(root)])
+        for key in [root] + called.filter({ $0.state == .active }).map(\.key) {
+            let open = try state.rows(IncidentRecord.self).scan(IncidentRecord.process, [.key(key), .integer(0)])
+            for incident in open { try checkOutcomeIsKnown(incident: incident.key) }
+        }
     }
 
     private func jobWithUnknownOutcome(incident key: Key) throws -> JobRecord? {

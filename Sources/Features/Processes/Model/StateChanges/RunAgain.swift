@@ -95,6 +95,8 @@ package struct RunAgain: EngineCommand, FieldCoded {
         guard try state.elementInstance(key)?.state != .terminating else {
             throw Rejection(.invalidState, "Run \(key) is ending. Wait until it has ended")
         }
+        // The new run would repeat that step under another idempotency key.
+        try execution.jobAttempts.checkOutcomesAreKnown(under: key)
         guard try cancels != nil || Engine.newestIncident(under: key, in: state) != nil else {
             throw Rejection(
                 .invalidState,
