@@ -1,16 +1,36 @@
 """The trigger `file` on a node's own folder: duplicates, and files that it cannot take."""
 
+import ctypes
+import errno
 import os
+import stat
 import unittest
+from concurrent.futures import ThreadPoolExecutor
 
 from harness import LONG, start_thalweg, temporary_folder, wait_for
+
+
+def forbid_setgid():
+    """As RestrictSUIDSGID in the node's unit does, for this thread and the programs that it starts."""
+    allow, fail, masked_equal = 0x7FFF0000, 0x50000 | errno.EPERM, 7
+    seccomp = ctypes.CDLL("libseccomp.so.2")
+    seccomp.seccomp_init.restype = ctypes.c_void_p
+    rules = ctypes.c_void_p(seccomp.seccomp_init(allow))
+    for call, place in ((b"chmod", 1), (b"fchmod", 1), (b"fchmodat", 2)):
+        condition = (ctypes.c_uint64 * 3)(place | masked_equal << 32, stat.S_ISGID, stat.S_ISGID)
+        seccomp.seccomp_rule_add_array(rules, fail, seccomp.seccomp_syscall_resolve_name(call), 1, condition)
+    assert seccomp.seccomp_load(rules) == 0
 
 
 class DropFolders(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
         cls.drop = temporary_folder(cls.addClassCleanup)
-        cls.thalweg = start_thalweg(cls.addClassCleanup, runner=False, options=["--drop-folder", str(cls.drop)])
+        cls.drop.chmod(0o2770)
+        confined = ThreadPoolExecutor(1, initializer=forbid_setgid)
+        cls.addClassCleanup(confined.shutdown)
+        options = ["--drop-folder", str(cls.drop)]
+        cls.thalweg = confined.submit(start_thalweg, cls.addClassCleanup, runner=False, options=options).result()
         cls.thalweg.api.deploy({"book.bundle.yaml": "name: book\ninputs: {trigger: object}\nsteps: [{id: a, set: 1}]"})
 
     def watch(self, name, **trigger):
@@ -42,6 +62,11 @@ class DropFolders(unittest.TestCase):
         text = "schedules: {early: {processDefinitionId: later, file: {}}}"
         error = self.thalweg.cli("schedules", "apply", "-", input=text, check=False).stderr
         self.assertIn("schedule early was refused: There is no process 'later'", error)
+
+    def test_the_files_of_senders_get_the_group_of_a_shared_folder(self):
+        self.watch("shared")
+        wait_for("the folder", lambda: self.schedule().get("folder"))
+        self.assertEqual(stat.filemode(self.folder.stat().st_mode), "drwxrws---")
 
     def test_names_count_until_the_setting_changes(self):
         self.watch("names")

@@ -83,14 +83,33 @@ final class DropFolder: Sendable {
             missing.insert(parent, at: 0)
             parent = URL(fileURLWithPath: parent).deletingLastPathComponent().path
         }
-        let made = missing.filter { mkdir($0, 0o777) == 0 }
         var status = stat()
-        guard !made.isEmpty, stat(parent, &status) == 0, status.st_mode & S_ISGID != 0 else { return }
-        // All are made first, so that they inherit the group: a sandbox may refuse a mode with that bit.
-        let places: [String] = [".work", ".done", ".failed"].map { "\(path)/\($0)" }
-        let inner = places.filter { mkdir($0, 0o777) == 0 }
-        for folder in inner + made.reversed() where chmod(folder, status.st_mode & 0o2777) != 0 {
-            chmod(folder, status.st_mode & 0o777)
+        guard !missing.isEmpty, stat(parent, &status) == 0, status.st_mode & S_ISGID != 0 else {
+            for folder in missing { mkdir(folder, 0o777) }
+            return
+        }
+        let folders = missing + [".work", ".done", ".failed"].map { "\(path)/\($0)" }
+        let mode = status.st_mode & 0o2777
+        let finished = DispatchSemaphore(value: 0)
+        Thread {
+            makeShared(folders, mode: mode)
+            finished.signal()
+        }.start()
+        finished.wait()
+    }
+
+    /// The node's unit forbids setting the setgid bit, and `chmod` without it clears it, so that senders' files would
+    /// not get the group. `mkdir` inherits it, but needs an empty umask. So this needs a thread that ends afterwards.
+    private static func makeShared(_ folders: [String], mode: mode_t) {
+        typealias Unshare = @convention(c) (Int32) -> Int32
+        let cloneFS: Int32 = 0x200
+        // Gives this thread a umask of its own. Containers may refuse that, but allow the bit.
+        if dlsym(nil, "unshare").map({ unsafeBitCast($0, to: Unshare.self)(cloneFS) }) == 0 { umask(0) }
+        // All are made first, so that they inherit the group.
+        let made = folders.filter { mkdir($0, mode & 0o777) == 0 }
+        var status = stat()
+        for folder in made.reversed() where stat(folder, &status) == 0 && status.st_mode & 0o2777 != mode {
+            if chmod(folder, mode) != 0 { chmod(folder, mode & 0o777) }
         }
     }
 
