@@ -152,7 +152,7 @@ steps:
         thalweg.cli("settings", "set", "auth", "true")
         thalweg.cli("settings", "set", "multi-tenancy", "true")
         thalweg.stop()
-        api = thalweg.boot_with(past_release("0.5.0")).api
+        api = thalweg.boot().api
         api.call("POST", "/v2/setup/user", {"username": "ada", "password": "my own password"})
         api.authorization = "Basic " + base64.b64encode(b"ada:my own password").decode()
         api.call("POST", "/v2/tenants", {"tenantId": "south", "name": "South"})

@@ -45,6 +45,6 @@ enum AccessChanges {
 
     static func findings(in model: ProcessModel, source: [UInt8]) -> [UpgradeTopic.Finding] {
         let asksWho = !model.namedTasks.isEmpty || source.firstRange(of: "approvers=".utf8) != nil
-        return asksWho && model.elements.contains { $0.kind == .multiInstanceBody } ? [(sameItem, "")] : []
+        return asksWho && model.elements.contains { $0.loop != nil } ? [(sameItem, "")] : []
     }
 }
