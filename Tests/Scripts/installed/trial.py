@@ -9,6 +9,7 @@ import unittest
 from itertools import count
 from pathlib import Path
 
+import closed
 import examples
 from harness import LONG, wait_for
 from load import Load, LongJob
@@ -73,6 +74,7 @@ class Trial(unittest.TestCase):
         )
         for machine in site.numbers:
             site.wait_for_runner(machine)
+        closed.check(self, site)
 
     def upgrade(self):
         site = self.site
