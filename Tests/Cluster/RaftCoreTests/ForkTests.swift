@@ -78,20 +78,17 @@ struct ForkTests {
     }
 
     @Test func `a leader that can commit nothing because a quorum is ahead of it disowns that quorum`() throws {
-        var node = try makeNode(logTerms: [1, 5], term: 5, commit: 1)
-        node.campaign()
-        for phase in [ElectionPhase.preVote, .vote] {
-            let last = EntryID(term: Term(5), index: LogIndex(2))
-            for message in node.ready().messagesAfterPersist where message.to == node.id { node.step(message) }
-            let grant = VoteResponse(phase: phase, isGranted: true, lastEntry: last)
-            node.step(.between(2, 1, term: 6, .voteResponse(grant)))
+        var group = try TestGroup(3)
+        try restart(1, of: &group, from: makeNode(logTerms: [1, 5], term: 5, commit: 1).disk)
+        for number in 2...3 {
+            try restart(number, of: &group, from: makeNode(logTerms: [1, 3, 3], term: 3, commit: 3).disk)
         }
-        for message in node.ready().messagesAfterPersist where message.to == node.id { node.step(message) }
-        try #require(node.role == .leader)
-        var response = HeartbeatResponse()
-        response.committed = EntryID(term: Term(3), index: LogIndex(9))
-        node.step(.between(2, 1, term: 6, .heartbeatResponse(response)))
-        #expect(node.alarms.contains(.followerForked(node: NodeID(2), committed: response.committed!)))
+        group[1].campaign()
+        group.settle()
+        try #require(group[1].role == .leader)
+        group[1].tick()
+        group.settle()
+        #expect(group[2].fault == .forked(committed: EntryID(term: Term(3), index: LogIndex(3)), leader: NodeID(1)))
     }
 
     @Test func `a timeline contradicts exactly the entries that its log does not have`() {
