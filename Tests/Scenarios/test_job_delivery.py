@@ -101,7 +101,11 @@ class Delivery:
     def raw_poll(self):
         """Sends a short poll together with the end of the client's input."""
         body = self.body()
-        client = socket.create_connection(self.address, timeout=60)
+        # The server learns whose connection this is only while it is open.
+        link = HTTPConnection(*self.address, timeout=60)
+        link.request("GET", "/v2/topology")
+        link.getresponse().read()
+        client = link.sock
         client.setsockopt(socket.IPPROTO_TCP, socket.TCP_CORK, 1)
         client.sendall(f"POST {PATH} HTTP/1.1\r\nHost: 127.0.0.1\r\nContent-Length: {len(body)}\r\n\r\n{body}".encode())
         return client

@@ -6,6 +6,7 @@ import json
 import random
 import unittest
 import urllib.parse
+import zoneinfo
 
 from database_jobs import Job, deploy_models
 from harness import LONG, PROJECT, SEED, long, start_thalweg, temporary_folder, wait_for
@@ -380,6 +381,8 @@ class StatusReports(SendingCase):
         for message in map(self.smtp.message, self.smtp.mails()):
             identifiers[message["Subject"], message["To"]].append(message["Message-ID"])
         everybody = [f"{name}@example.com" for name in customers[:-1]]
+        berlin = zoneinfo.ZoneInfo("Europe/Berlin")
+        instants = [datetime.datetime.fromisoformat(instant).astimezone(berlin).isoformat() for instant in instants]
         self.assertEqual(set(identifiers), {(instant, name) for instant in instants for name in everybody})
         repeated = {key: len(set(all)) for key, all in identifiers.items() if len(all) > 1}
         self.assertEqual(repeated, {(instants[0], name): 1 for name in everybody[-2:]})
