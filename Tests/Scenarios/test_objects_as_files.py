@@ -187,7 +187,7 @@ class ObjectsAsFiles(unittest.TestCase):
             {"file": {"action": "move", "path": "=trigger.path", "to": "object://done/${{ trigger.version }}.csv"}},
         ]
         self.api.deploy({"pinned.bundle.yaml": self.bundle(*steps, name="pinned")})
-        self.thalweg.apply_schedules(pinned={"processDefinitionId": "pinned", "object": {"collection": "drop"}})
+        self.thalweg.apply_schedules(pinned={"processDefinitionId": "pinned", "object": {"collection": "drop"}, "overlap": "allow"})
         jobs = []
         for content in ("id\nfirst\n", "id\nsecond\n"):
             self.put("drop/a.csv", content)

@@ -104,7 +104,7 @@ import Testing
             #expect(events.count == 5)
             #expect(
                 events[2] == #"      JobActivated {"jobKey":"2251799813685259","worker":"anna","#
-                    + #""deadline":"2023-11-14T22:14:20.007Z","time":"1970-01-01T00:00:00.000Z"}"#
+                    + #""deadline":"2023-11-14T22:14:20.007Z","time":"1970-01-01T00:00:00.000Z","hasPlainKey":null}"#
             )
         }
     }

@@ -69,7 +69,7 @@ import Testing
 
         let forTriggers = [
             "CHECK_SCHEDULES", "DELIVER_EVENTS", "DELIVER_WEBHOOK", "OFFER_FILE", "REPORT_FOLDER", "REVIEW_QUOTAS",
-            "SHOW_WEBHOOK_SECRET",
+            "SHOW_WEBHOOK_SECRET", "WATCH_FOLDER", "FIND_REPAIRED_FILES",
         ]
         let forJobs = [
             "ACQUIRE_LOCK", "NOTE_CONNECTION_USE", "READ_JOB_LIMITS", "RELEASE_LOCKS", "DELETE_WORK_FILES", "PLACE_JOB",
@@ -77,7 +77,10 @@ import Testing
         ]
         let forUploads = ["BEGIN_UPLOAD", "END_UPLOAD", "MOVE_BLOB", "RENEW_UPLOAD"]
         let others = ["APPEND_AUDIT_LOG", "CHANGE_ALARMS", "CHANGE_PLACEMENT", "MOVE_SLOTS", "RETIRE_GROUP"]
-        let forEvents = ["ADVANCE_TASK_MAIL", "KEEP_TRACE_CURSOR", "NOTE_DEAD_LETTER"]
+        let forEvents = [
+            "ADVANCE_TASK_MAIL", "KEEP_TRACE_CURSOR", "NOTE_DEAD_LETTER", "KEEP_DEAD_LETTER", "READ_DEAD_LETTER_COPY",
+            "NOTE_OWNER_GRANTS", "NOTE_WAITING_TASK_MAIL",
+        ]
         #expect(forNodes == Set(others + ["NOTE_PERSON"] + forTriggers + forJobs + forUploads + forEvents))
     }
 

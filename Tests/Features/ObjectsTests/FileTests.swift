@@ -73,11 +73,12 @@ import Testing
         #expect(try world.versions == ["resumed1"])
     }
 
-    @Test func `a new file counts as new if its first version is dropped before it is announced`() throws {
+    @Test func `a version beyond those to keep stays until it is announced`() throws {
         try world.configure(keep: 1)
         for value in ["1", "2"] { try store("a", value) }
         try world.pass(ArrivalRecord.renameWait)
 
-        #expect(announced == ["a2+"])
+        #expect(announced == ["a1+", "a2"])
+        #expect(try world.versions == ["a2"])
     }
 }

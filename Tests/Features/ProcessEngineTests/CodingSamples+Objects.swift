@@ -33,6 +33,9 @@ extension CodingSamples {
         ("objectLockRemoved", ObjectLockRemoved(key)),
         ("arrivalSaved", ArrivalSaved(ArrivalRecord(key: key, dueAt: 9, subject: "s", formerName: "a"))),
         ("arrivalEnded", ArrivalEnded(key)),
+        ("objectHeld", ObjectHeld(ObjectHoldRecord(key: key, objectKey: other, holder: key))),
+        ("objectReleased", ObjectReleased(key)),
+        ("objectReprieved", ObjectReprieved(key: key, until: 7)),
         ("blobMoved", BlobMoved(key: key, place: "0f")),
         ("objectStoreSaved", ObjectStoreSaved(ObjectStoreRecord(storeID: "1e", location: "s3://b"))),
     ]

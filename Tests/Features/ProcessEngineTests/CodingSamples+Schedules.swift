@@ -105,6 +105,8 @@ extension CodingSamples {
         ("expectationRemoved", ExpectationRemoved(key)),
         ("pastTimesSaved", PastTimesSaved(PastTimesRecord(key: key, first: 1, last: 3, step: 2, number: 1))),
         ("pastTimesRemoved", PastTimesRemoved(key)),
+        ("turnSaved", TurnSaved(TurnRecord(key: key, scheduleKey: other, orderKey: "a", stage: .behind))),
+        ("turnRemoved", TurnRemoved(key)),
         ("runWarned", RunWarned(key: key, reason: "a")),
         ("runPlaceFreed", RunPlaceFreed(key: key)), ("runMessageExpired", RunMessageExpired(messageKey: key)),
         (

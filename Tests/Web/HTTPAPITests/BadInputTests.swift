@@ -207,7 +207,12 @@ private let inputs: [BadInput] = [
             #expect(reply.headers[.contentType] == "application/problem+json")
             let detail = try reply.detail()
             #expect(detail.contains(input.detail), "\(detail)")
-            #expect(gateway.submissions.isEmpty)
+            // A job remembers that its report was refused.
+            #expect(
+                gateway.submissions.allSatisfy {
+                    input.path.hasPrefix("/v2/jobs/") && $0.command.name == "NOTE_JOB_REFUSAL"
+                }
+            )
             #expect(gateway.searches.isEmpty)
         }
     }

@@ -77,6 +77,7 @@ extension Transaction {
         try emit(ArrivalEnded(arrival.key))
         guard let row = try state.rows(ObjectRecord.self).get(arrival.key), row.isLatest || row.size > 0 else { return }
         try announce(row, isNew: arrival.isNew, formerName: arrival.formerName)
+        try removeIfSurplus(row.key)
     }
 
     /// Content is about to arrive, so an empty file of that name does not count as a delivery.

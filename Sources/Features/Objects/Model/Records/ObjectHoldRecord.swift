@@ -85,12 +85,17 @@ extension Transaction {
     package func releaseObjects(of holder: Key) throws {
         for hold in try holds.scan(ObjectHoldRecord.ofHolder, [.key(holder)]) {
             try emit(ObjectReleased(hold.key))
-            guard let row = try state.rows(ObjectRecord.self).get(hold.objectKey), !row.isLatest, try !isHeld(row),
-                let collection = try state.rows(CollectionRecord.self).get(row.collectionKey),
-                let latest = try state.latest(row.name), row.version <= latest.version - collection.keepVersions
-            else { continue }
-            try remove(row)
+            try removeIfSurplus(hold.objectKey)
         }
+    }
+
+    /// Removes a version beyond `keepVersions`, unless it is still held.
+    func removeIfSurplus(_ key: Key) throws {
+        guard let row = try state.rows(ObjectRecord.self).get(key), !row.isLatest, try !isHeld(row),
+            let collection = try state.rows(CollectionRecord.self).get(row.collectionKey),
+            let latest = try state.latest(row.name), row.version <= latest.version - collection.keepVersions
+        else { return }
+        try remove(row)
     }
 
     /// So is a version of which triggers are about to be notified.
