@@ -939,7 +939,8 @@ let targets: [Target] = [
         named: "ProjectsCommands",
         .cold,
         uses: [
-            "BPMNModel", "BPMNParsing", "BuiltInJobs", "Bundles", "ClusterState", "CommandLineClient", "CommandParsing",
+            "BPMNModel", "BPMNParsing", "BuiltInJobs", "Bundles", "Changes", "ClusterState", "CommandLineClient",
+            "CommandParsing",
             "DataTypesCommands", "DMN", "FEELChecking", "Hashing", "Identifiers", "JobLimitsCommands", "JSON",
             "JSONSchema", "Objects", "ProcessEngine", "ProcessesCommands", "ProcessesFeature", "ProcessKit",
             "ProjectTesting", "Records", "ResourceFiles", "Runners", "Schedules", "ServiceDescriptions", "StateMachine",
@@ -951,7 +952,7 @@ let targets: [Target] = [
         named: "ProjectTesting",
         .cold,
         uses: [
-            "BPMNModel", "BPMNParsing", "BuiltInJobs", "Bundles", "ClusterState", "CommandLineClient", "DMN",
+            "BPMNModel", "BPMNParsing", "BuiltInJobs", "Bundles", "Changes", "ClusterState", "CommandLineClient", "DMN",
             "Encodings", "FEEL", "Forms", "Identifiers", "JobKit", "JobSchema", "JSON", "JSONSchema", "ProcessEngine",
             "ProcessesFeature", "ProcessKit", "Records", "StateStore", "Suggestions", "TextFiles", "TimeZones",
             "XMLReading",

@@ -1,4 +1,5 @@
 import BPMNModel
+import Changes
 import ClusterState
 import CommandLineClient
 import Foundation
@@ -32,7 +33,7 @@ struct Rehearsal {
         self.missing = missing
         tenant = plan.inventory.tenant
         let catalogue = Catalogue([
-            .processEngine, .services, .clusterState, .schedules, .objects, .runners, .subscriptions,
+            .processEngine, .changes, .services, .clusterState, .schedules, .objects, .runners, .subscriptions,
         ])
         let engine = EngineEnvironment(modelReader: bpmnModelReader, timeZoneRules: SystemTimeZones())
         var environment = ModuleEnvironment()

@@ -1,4 +1,5 @@
 import BPMNModel
+import Changes
 import ClusterState
 import FEEL
 import Identifiers
@@ -35,7 +36,7 @@ final class Sandbox {
     /// - Parameter variables: the tenant's cluster variables.
     /// - Throws: `Rejection` if the server would refuse the deployment.
     init(_ resources: [DeploymentResource], variables: JSONObject) throws {
-        let catalogue = Catalogue([.processEngine, .services, .clusterState])
+        let catalogue = Catalogue([.processEngine, .changes, .services, .clusterState])
         var modules = ModuleEnvironment()
         var engine = EngineEnvironment(modelReader: models, timeZoneRules: SystemTimeZones())
         engine.onFailedExpression = { [failedExpressions] in failedExpressions.add($0, source: $1) }
