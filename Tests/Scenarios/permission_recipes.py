@@ -393,6 +393,13 @@ def pulled(site, _):
     return Sample([name], {} if site.operation.endswith("pull") else {"cursor": cursor})
 
 
+@recipe(r"DELETE /thalweg/v1/subscriptions/\{name}")
+def without_unread_events(site, _):
+    name = site.fresh()
+    site.admin.call("PUT", f"{OWN}/subscriptions/{name}", {"types": [name]})
+    return Sample([name], None)
+
+
 @recipe(r"/subscriptions/\{name}/skip")
 def failing_webhook(site, _):
     name = site.fresh()

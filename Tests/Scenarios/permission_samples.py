@@ -319,8 +319,9 @@ class Site(Nodes):
         variable = {"name": "sample", "value": 1}
         makers = {
             f"{kind}s": ("POST", f"/v2/{kind}s", {f"{kind}Id": "sample", "name": "a"})
-            for kind in ("group", "role", "tenant")
+            for kind in ("group", "role")
         }
+        makers["tenants"] = ("POST", "/v2/tenants", {"tenantId": "sample", "name": "a", "adoptData": True})
         for collection in ("schedules", "calendars", "connections"):
             makers[collection] = ("PUT", f"{OWN}/{collection}/sample", BODIES[f"/{collection}/{{name}}"])
         return makers | {

@@ -94,6 +94,11 @@ func fillEverything(_ state: SQLiteState) throws {
     try state.insert(PluginReportRecord.blank)
     try state.insert(LeaseSecretRecord.blank)
     try state.insert(HeldReportRecord.blank)
+    try state.insert(DeadLetterCopy.blank)
+    try state.insert(ObjectHoldRecord.blank)
+    try state.insert(PastTimesRecord.blank)
+    try state.insert(TurnRecord.blank)
+    try state.insert(WaitingTaskMail.blank)
     try state.insert(AddressCheckStart.blank)
     try state.rows(ClusterSettingRecord.self).put(ClusterSettingRecord(name: "featureLevel", value: 5))
 }

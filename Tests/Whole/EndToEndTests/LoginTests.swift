@@ -170,6 +170,7 @@ import Testing
             for node in 1...3 { try await onOwnThread { try cluster[node].launch(options[node - 1]) } }
             for node in 1...3 { try await Self.until(cluster[node], is: 200, "/thalweg/v1/ready") }
             let root = try await Account.setUp(cluster[1])
+            let reader = try await root.user("reader", in: "roles/reader")
 
             for round in 1...6 {
                 let user = try await root.at(cluster[round % 3 + 1]).user("user\(round)", in: "roles/reader")
@@ -190,7 +191,6 @@ import Testing
             #expect([401, 503].contains(try await afterwards))
 
             // Without a majority a strict node refuses, and another serves administrators and monitoring.
-            let reader = try await root.user("reader", in: "roles/reader")
             for node in 1...2 { try await cluster[node].kill() }
             try await Self.until(cluster[3], is: 503, Self.me, as: root)
             try await cluster[3].kill()

@@ -39,6 +39,7 @@ import Testing
         "}/checkpoint": #"{"jobLeaseToken":"a"}"#, "}/connector": #"{"jobLeaseToken":"a"}"#,
         "}/delegation": #"{"assignee":"a"}"#, "}/placement": #"{"jobLeaseToken":"a","address":"a"}"#,
         "}/failed-expressions": #"{"jobLeaseToken":"a","failures":[]}"#,
+        "}/beginning": #"{"jobLeaseToken":"a"}"#, "}/outcome": #"{"action":"REPEAT"}"#,
         "}/forwarding": #"{"jobLeaseToken":"a","address":"a"}"#,
         "}/modification": #"{"terminateInstructions":[{"elementId":"Work"}]}"#,
     ]

@@ -250,9 +250,11 @@ import Tiers
         try await Self.with([]) { user in
             try await user.server.deploy(Locations.example("one-task"))
             let instance = try await user.begin("start", #"{"process":"one-task","variables":{"a":1}}"#)
-            let job = try #require(try await user.server.activate("thalweg:start", timeoutMilliseconds: 1).first)
+            let poll = #"{"type":"thalweg:start","timeout":1,"maxJobsToActivate":1,"fetchVariable":["thalweg:terms"]}"#
+            let job = try #require(try await user.call("POST", "/v2/jobs/activation", poll)["jobs"].arrayValue?.first)
+            let suffix = job["customHeaders"].text("thalweg:keySuffix")
             let body = #"{"processDefinitionId":"one-task","variables":{"a":1}}"#
-            let key = "built-in:\(instance)/\(job.text("elementInstanceKey"))"
+            let key = "built-in:\(instance)/\(job.text("elementInstanceKey"))-\(suffix)"
             let earlier = try await user.send("POST", "/v2/process-instances", body, key: key).json
             let runner = try Self.runner(user.server.url, in: user.server.folder)
             defer { runner.kill() }

@@ -40,7 +40,7 @@ enum WatchRoutes {
             query: .inTenant,
             gives: [
                 "name tenantId processDefinitionId": .text, "scheduleKey": .key, "settings": .variables,
-                "cursor": .anything, "savedAt": .integer, "clusterId": .text,
+                "cursor": .anything, "savedAt": .integer, "clusterId": .text, "isEnding": .boolean,
                 "connection": (["name type": .text, "settings secrets": .variables] as Shape).orNull,
             ],
             note: "For the holder of the watch; also needs `REVEAL` on `SECRET`",
