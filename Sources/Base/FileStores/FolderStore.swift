@@ -8,7 +8,7 @@ struct FolderStore: FileStore {
 
     func prepare() throws {
         try Files.makeFolder(root)
-        // This also closes what is there already. It fails in another user's folder, whose rights are that user's choice.
+        // This also closes what is there already. Another user's folder keeps the rights that this user chose.
         var facts = stat()
         if stat(root, &facts) == 0, facts.st_mode & S_ISVTX == 0 { chmod(root, facts.st_mode & 0o7770) }
         try? FileReplacement.synchronize(folder: root + "/..")

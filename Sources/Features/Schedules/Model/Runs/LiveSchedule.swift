@@ -151,7 +151,7 @@ final class LiveSchedule {
     /// Has a run wait for its turn, or skips it, as the overlap policy says. An event that is too large, or finds the
     /// queue full, becomes a dead letter.
     ///
-    /// - Parameter orderKey: its name, path or message key. Runs with the same one do not overlap, and keep their order.
+    /// - Parameter orderKey: its name, path or message key. Runs with the same one keep their order.
     /// - Returns: the key of its row, if it waits or is kept.
     @discardableResult
     func admit(_ run: RunRecord, orderKey: String? = nil) throws -> Key? {
