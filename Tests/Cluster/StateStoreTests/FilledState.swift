@@ -93,14 +93,18 @@ func fillEverything(_ state: SQLiteState) throws {
     try state.insert(TraceCursor.blank)
     try state.insert(PluginReportRecord.blank)
     try state.insert(LeaseSecretRecord.blank)
+    try state.insert(AddressCheckStart.blank)
+    try fillSixthLevel(state)
+}
+
+private func fillSixthLevel(_ state: SQLiteState) throws {
     try state.insert(HeldReportRecord.blank)
     try state.insert(DeadLetterCopy.blank)
     try state.insert(ObjectHoldRecord.blank)
     try state.insert(PastTimesRecord.blank)
     try state.insert(TurnRecord.blank)
     try state.insert(WaitingTaskMail.blank)
-    try state.insert(AddressCheckStart.blank)
-    try state.rows(ClusterSettingRecord.self).put(ClusterSettingRecord(name: "featureLevel", value: 5))
+    try state.rows(ClusterSettingRecord.self).put(ClusterSettingRecord(name: "featureLevel", value: 6))
 }
 
 /// Rows for the tables of feature level 1. Their digest is pinned, so rows of later levels go into `fillEverything`.
