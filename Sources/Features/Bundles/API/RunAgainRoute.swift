@@ -129,7 +129,7 @@ enum RunAgainRoute {
         return declared.objectValue?["inputs"]?.objectValue?.members.map(\.key) ?? []
     }
 
-    /// The new run is told where the end of the earlier one has put its dropped file, so that move must be over.
+    /// The new run needs the dropped file's final path, so the move after the earlier run must be over.
     private static func awaitFile(of run: ViewRow, _ creation: Command.CreateInstance) async throws {
         let trigger = creation.variables.entries.first { $0.name == "trigger" }
         guard let end = run.integer("endDate", of: .processInstance),

@@ -11,7 +11,7 @@ struct AwaitedWork: EnginePart, EmitsEvents, QueuesSteps, UsesCleanups, UsesJobA
 
     // MARK: Beginning to wait
 
-    /// Spares a step that is being interrupted, if its work is under way.
+    /// Lets an interrupted step continue if its work has begun.
     ///
     /// - Parameter event: the step's own timer, which continues after it.
     func awaits(_ step: ActiveElement, before event: Key? = nil) throws -> Bool {

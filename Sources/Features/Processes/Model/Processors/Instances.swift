@@ -18,7 +18,7 @@ struct Instances: EnginePart, EmitsEvents, QueuesSteps, UsesTransaction, UsesDat
 
     /// The same for any definition, also a private one.
     ///
-    /// - Parameter replaced: an instance that is about to be cancelled, and hands on its business id.
+    /// - Parameter replaced: an instance that is about to be cancelled, whose business id the new one takes.
     func start(
         _ definition: DefinitionRecord,
         _ command: Command.CreateInstance,

@@ -63,7 +63,7 @@ extension LiveSchedule {
         if try !capturesChanges {
             try removeWatch()
         } else if progress.isRemoved == nil, var watch = try watch, watch.holder != nil {
-            // Its next holder is told of the end.
+            // Its next holder learns that the watch is ending.
             watch.state = .revoked
             try settle(watch)
         }
