@@ -5,7 +5,7 @@ import re
 import unittest
 
 from databases import PASSWORD, MariaDB, Postgres, SQLite
-from harness import PROJECT, long, start_thalweg, wait_for
+from harness import PROJECT, start_thalweg, wait_for
 from syncs import Sync, insert, serial, unique, writes
 
 
@@ -405,7 +405,6 @@ class SchemaTests(unittest.TestCase):
         self.assertCountEqual(keys(), [None, {"id": "longer"}])
         self.assertIn("Its triggers on watched still record", self.thalweg.cli("schedules", "delete", "gap").stdout)
 
-    @long
     def test_two_clusters_watch_one_table_under_one_name(self):
         clusters = [start_thalweg(self.addCleanup) for _ in "ab"]
         databases = {"pg": self.pg, "my": self.my}
