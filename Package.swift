@@ -178,7 +178,7 @@ let targets: [Target] = [
         uses: ["CCurl", "COpenSSL", "Hashing", "HTTPMessages", "Networking", "PEM", "Waiting"]
     ),
     .library("Base/PEM", .serving, uses: ["COpenSSL"]),
-    .library("Base/ProcessKit", uses: ["COpenSSL", "Encodings", "JSON", "PEM"]),
+    .library("Base/ProcessKit", uses: ["COpenSSL", "Encodings", "JSON", "PEM", "Waiting"]),
     .library("Base/Protobuf", .hot, uses: ["JSON"]),
     .library("Base/Randomness", .hot),
     .library("Base/SQLite", .hot, uses: ["CSQLite"]),
@@ -1067,8 +1067,8 @@ let targets: [Target] = [
             "Alarms", "AlarmsFeature", "Authentication", "BackupCore", "Channels", "ClusterTransport",
             "CommandLineClient", "CommandParsing", "Console", "CSettingsConsole", "FeatureKit", "Gateway", "Health",
             "HTTPAPI", "HTTPMessages", "Identifiers", "Identity", "IdentityFeature", "JSON", "Logs", "Node", "PEM",
-            "Records", "ReplicaCore", "SettingLayers", "SettingsCommands", "SettingsModel", "StateMachine",
-            "StateStore",
+            "ProcessKit", "Records", "ReplicaCore", "SettingLayers", "SettingsCommands", "SettingsModel",
+            "StateMachine", "StateStore",
         ]
     ),
     .library(
@@ -1247,14 +1247,13 @@ let targets: [Target] = [
         "Tools/thalweg",
         uses: [
             "AlarmsFeature", "Authentication", "BundlesCommands", "ClusterAdminCommands", "ClusterAdminFeature",
-            "ClusterCertificates",
-            "CommandLineClient", "CommandParsing", "ConnectorsFeature", "DoctorFeature", "Drills", "DrillsFeature",
-            "EventsFeature", "FeatureKit", "FileStores", "FleetFeature", "FTPS", "Gateway", "GRPCGateway", "HTTPAPI",
-            "IdentityFeature", "InboxFeature", "InstalledFeatures", "JSON", "LakeFeature", "LegacyImport", "Lifecycle",
-            "Logs", "Networking",
-            "Node", "ObjectsFeature", "OutboundHTTP", "PluginsFeature", "ProcessesFeature", "Runner", "RunnersFeature",
-            "SchedulesFeature", "SelfRestart", "SettingLayers", "SettingsFeature", "SetupFeature", "StateMachine",
-            "SubscriptionsFeature", "TestMode", "TracingFeature",
+            "ClusterCertificates", "CommandLineClient", "CommandParsing", "ConnectorsFeature", "DoctorFeature",
+            "Drills", "DrillsFeature", "EventsFeature", "FeatureKit", "FileStores", "FleetFeature", "FTPS", "Gateway",
+            "GRPCGateway", "HTTPAPI", "IdentityFeature", "InboxFeature", "InstalledFeatures", "JSON", "LakeFeature",
+            "LegacyImport", "Lifecycle", "Logs", "Networking", "Node", "ObjectsFeature", "OutboundHTTP",
+            "PluginsFeature", "ProcessesFeature", "ProcessKit", "Runner", "RunnersFeature", "SchedulesFeature",
+            "SelfRestart", "SettingLayers", "SettingsFeature", "SetupFeature", "StateMachine", "SubscriptionsFeature",
+            "TestMode", "TracingFeature",
         ]
     ),
     .program("Tools/thalweg-bench", uses: ["CommandParsing", "DMN", "FEEL", "JSON", "ProcessKit", "Randomness"]),

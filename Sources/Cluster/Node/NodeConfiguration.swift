@@ -14,6 +14,8 @@ package struct NodeConfiguration: Sendable {
     package var historyBytes: UInt64?
     /// Nil for a node that takes no backups.
     package var backups: BackupSettings?
+    /// Watches the folders that may be on other machines.
+    package var shares = ShareWatch()
     var labels = NodeLabels.standard
     /// The host that is advertised to clients, not the one that is bound.
     package var host: String

@@ -3,6 +3,7 @@ import CommandParsing
 import Foundation
 import JobKit
 import PluginManifest
+import ProcessKit
 
 /// The options that say what jobs may do. Each value is for all tenants, or with the prefix `TENANT=` for one.
 extension RunnerSettings {
@@ -71,7 +72,7 @@ extension RunnerSettings {
     /// A tenant's folder that others can reach through a folder around it would only seem to be its own.
     private func validateSeparation() throws {
         let folders = Self.entries(self.folders).map { entry in
-            (entry: entry, names: URL(filePath: entry.value).resolvingSymlinksInPath().pathComponents)
+            (entry: entry, names: Share.resolved(entry.value).pathComponents)
         }
         for inner in folders {
             guard let tenant = inner.entry.tenant else { continue }

@@ -12,6 +12,7 @@ import Lifecycle
 import Logs
 import Node
 import PluginsFeature
+import ProcessKit
 import Runner
 import RunnersFeature
 
@@ -135,10 +136,7 @@ struct OwnRunnerOptions: ParsableArguments {
     }
 
     static func lies(_ path: String, in folder: String) -> Bool {
-        func names(_ path: String) -> [String] {
-            URL(filePath: path).absoluteURL.resolvingSymlinksInPath().pathComponents
-        }
-        return names(path).starts(with: names(folder))
+        Share.resolved(path).pathComponents.starts(with: Share.resolved(folder).pathComponents)
     }
 
     static func keys(in path: String, data: String) throws -> SecretBox {

@@ -267,6 +267,7 @@ struct ServeCommand: AsyncParsableCommand {
         var configuration = nodeConfiguration(retention, ahead, budget, logger)
         configuration.backups = try backups.settings(data: data, jobFolders: runner.settings.folderPaths)
         configuration.backups?.serveArguments = recordedArguments
+        configuration.shares = ShareWatch(sharedFolders)
         configuration.options = featureOptions(logger)
         configuration.options[SecretBox.self] = try runner.secretsKeyFile.map {
             try OwnRunnerOptions.keys(in: $0, data: data)
@@ -313,6 +314,14 @@ struct ServeCommand: AsyncParsableCommand {
             throw ValidationError("--history-megabytes must be between 8 and \(1 << 30).")
         }
         return UInt64(historyMegabytes) << 20
+    }
+
+    private var sharedFolders: [SharedFolder] {
+        [
+            SharedFolder("--backup-dir", backups.backupDir), SharedFolder("--drop-folder", drops.location),
+            SharedFolder("--backup-verify-dir", backups.backupVerifyDir, isMadeByNode: true),
+            SharedFolder("--lake", lake.location, isMadeByNode: true),
+        ].compactMap(\.self)
     }
 
     /// Each feature finds its own by type.

@@ -36,5 +36,5 @@ package struct BackupSettings: Sendable {
     }
 
     /// Throws if the location is malformed, or lacks credentials. Does not touch it.
-    package func check() throws { _ = try BackupRepository(directory, keys: keys) }
+    package func check() throws { if !directory.hasPrefix("/") { _ = try BackupRepository(directory, keys: keys) } }
 }

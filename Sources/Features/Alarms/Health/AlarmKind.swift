@@ -12,6 +12,7 @@ package enum AlarmKind: String, CaseIterable, Sendable {
     case replicaLag = "replica-lag"
     case diskStalled = "disk-stalled"
     case diskSpace = "disk-space"
+    case shareUnavailable = "share-unavailable"
     case memoryHigh = "memory-high"
     case clockSkew = "clock-skew"
     case clockJump = "clock-jump"
@@ -69,7 +70,7 @@ package enum AlarmKind: String, CaseIterable, Sendable {
         case .schedulesOverdue, .runsMissed, .runFailed, .subscriptionLag, .subscriptionFailing: 2_000
         case .runsSkipped, .runOverdue, .runSlow, .homeMoved: 2_000
         case .linkDown, .noLeader, .singleCopy, .clockSkew, .clockJump: 5_000
-        case .lakeStalled, .objectStore: 5_000
+        case .lakeStalled, .objectStore, .shareUnavailable: 5_000
         case .replicaLag, .memoryHigh: 30_000
         case .runsWaiting, .deadLetters, .taskMail: 2_000
         case .timersOverdue, .jobsUnattended, .channelFailing: 60_000
@@ -98,6 +99,7 @@ package enum AlarmKind: String, CaseIterable, Sendable {
         case .replicaLag: "Check the node's disk and network, and send clients to other nodes meanwhile."
         case .diskStalled: "Check the disk with 'dmesg' and 'iostat -x 1'."
         case .diskSpace: "Free some space or enlarge the volume. Never delete files inside the data folder."
+        case .shareUnavailable: "Mount the folder, or repair its server. The node then goes on by itself."
         case .memoryHigh: "Give the node more memory, or restart it while all other nodes are up."
         case .clockSkew: "Check the node's time service with 'chronyc tracking'."
         case .clockJump: "Check the date. If it is right, run 'thalweg cluster confirm-time'; else correct the clocks."

@@ -33,7 +33,7 @@ struct NodeChecks {
         let jump = facts.clockJump.map { finding(.clockJump, $0.isLeap ? .critical : .warning, $0.text) }
         return [
             hold, stall, space, memory, clock, jump, certificate, state, copy, damage, backup, oldBackup, oldArchive,
-            unsaved,
+            unsaved, facts.shareTrouble.map { finding(.shareUnavailable, .warning, $0) },
         ]
         .compactMap { $0 }
     }

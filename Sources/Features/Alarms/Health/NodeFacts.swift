@@ -88,6 +88,8 @@ package struct NodeFacts: Sendable {
     package var disk: (available: UInt64, total: UInt64)?
     package var isRefusingCommands = false
     package var isReplicationPaused = false
+    /// Which of its folders for backups, the lake and dropped files hang or are missing.
+    package var shareTrouble: String?
     package var memory: (resident: UInt64, limit: UInt64)?
     /// Of the node's certificate or the authority's, whichever expires first.
     package var certificateSecondsLeft: Int64?

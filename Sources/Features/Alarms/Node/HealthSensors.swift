@@ -29,6 +29,7 @@ final class HealthSensors: Sendable {
 
     func start() {
         startThread("health-sensors") { [self] in run() }
+        base.configuration.shares.start(until: signal)
         startThread("disk-probe") { [self] in
             probe.run(in: "\(base.folder.path)/log", until: signal) {
                 base.groups.hosted.reduce(0) { $0 &+ $1.vitals.writeMark.load(ordering: .relaxed) }
@@ -84,6 +85,7 @@ final class HealthSensors: Sendable {
         facts.certificateSecondsLeft = certificateExpiry.map { $0 - seconds }
         facts.clientCertificateSecondsLeft = clientCertificateExpiry.map { $0 - seconds }
         facts.openProbe = probe.openWrite
+        facts.shareTrouble = base.configuration.shares.trouble()
         facts.oldCopy = base.oldCopy
         facts.fileDamage = base.fileDamage
         facts.timeTrouble = base.timeTrouble

@@ -4,6 +4,7 @@ import HTTPMessages
 import Identifiers
 import JSON
 package import LakeTables
+import Node
 import StateMachine
 
 /// Watching and operating the lake. Any node forwards a request to the writer.
@@ -100,9 +101,13 @@ extension Call {
         Problem(status: 409, title: "INVALID_STATE", detail: "This server has no lake. Start it with --lake")
     }
 
-    /// - Throws: a `Problem` without `--lake`.
+    /// - Throws: a `Problem` without `--lake`, or while its folder is out of reach.
     package func lake() throws -> LakeReader {
         guard let reader = services[LakeReader.self] else { throw Self.noLake }
+        // Each reader would wait for ever, with a thread and a place among the waiting requests.
+        if let trouble = services[LakeService.self]?.node.configuration.shares.trouble(of: "--lake") {
+            throw Problem(status: 503, title: "UNAVAILABLE", detail: "The lake's folder \(trouble). Ask another node")
+        }
         return reader
     }
 

@@ -1,4 +1,4 @@
-import Dispatch
+import Foundation
 package import Gateway
 package import Logs
 package import Objects
@@ -84,7 +84,7 @@ private final class Leftovers: Sendable {
     private let found = Mutex<[ScheduleAddress]>([])
 
     init(below root: String) {
-        DispatchQueue(label: "drop-folders").async { [self] in
+        Thread.detachNewThread { [self] in
             let schedules = DropFolder.withClaims(below: root)
             found.withLock { $0 = schedules }
         }

@@ -1,9 +1,9 @@
-import Dispatch
 import Gateway
 import Glibc
 import Logs
 import Objects
 import Outcomes
+import ProcessKit
 import Schedules
 import StateMachine
 
@@ -37,11 +37,10 @@ struct FolderPoller {
     var isOwn = true
     private let writers: Writers
     private let subject: Subject
+    private let root: String
     private let path: String
     private let commands: any CommandGateway
     private let logger: Logger
-    /// A queue of its own, so that a hanging share blocks no other.
-    private let queue = DispatchQueue(label: "drop-folder")
     private let began = ContinuousClock.now
     private var settling = FileSettling()
     /// A file is read again only if it has changed.
@@ -62,7 +61,7 @@ struct FolderPoller {
 
     init(_ subject: Subject, root: String, writers: Writers, commands: any CommandGateway, logger: Logger) {
         path = subject.path(below: root)
-        self.writers = writers
+        (self.root, self.writers) = (root, writers)
         (self.subject, self.commands, self.logger) = (subject, commands, logger)
     }
 
@@ -112,10 +111,9 @@ struct FolderPoller {
         _ = await commands.submit(Command(report), options: RequestOptions())
     }
 
+    /// Not on a queue: hanging folders would use up the threads that also save the node's state.
     private func blocking<Value: Sendable>(_ body: @escaping @Sendable () throws -> Value) async throws -> Value {
-        try await withCheckedThrowingContinuation { continuation in
-            queue.async { continuation.resume(with: Result { try body() }) }
-        }
+        try await onOwnThread(body)
     }
 
     /// Claims the files that are whole.
@@ -148,8 +146,12 @@ struct FolderPoller {
     }
 
     private mutating func inspect() async throws {
-        let path = path
-        let folder = try await blocking { try DropFolder(path) }
+        let (root, path) = (root, path)
+        let folder = try await blocking {
+            // Making it would hide a share that is not mounted.
+            guard access(root, F_OK) == 0 else { throw FolderFailure("find '\(root)'") }
+            return try DropFolder(path)
+        }
         // One file that cannot be moved or read must not hold up the others.
         var failure: (any Error)?
         if let trigger = subject.trigger { failure = try await claimFiles(in: folder, for: trigger) }

@@ -14,11 +14,10 @@ package struct DropFolderOptions: ParsableArguments, Sendable {
 
     package init() {}
 
-    package func validate() throws {
-        var isFolder: ObjCBool = false
-        guard let dropFolder,
-            !FileManager.default.fileExists(atPath: dropFolder, isDirectory: &isFolder) || !isFolder.boolValue
-        else { return }
-        throw ValidationError("The --drop-folder '\(dropFolder)' is not an existing folder. Create it first.")
+    /// Absolute. It is not touched: a share that is missing or hangs raises an alarm, and must not stop a start.
+    package var location: String? {
+        guard let folder = dropFolder ?? ProcessInfo.processInfo.environment["THALWEG_DROP_FOLDER"], !folder.isEmpty
+        else { return nil }
+        return URL(filePath: folder).absoluteURL.standardized.path
     }
 }

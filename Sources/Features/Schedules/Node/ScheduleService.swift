@@ -1,5 +1,4 @@
 import DropFolders
-import Foundation
 import Gateway
 import Identifiers
 import IdentityFeature
@@ -49,10 +48,7 @@ private final class ScheduleService: NodeService {
     }
 
     private func takeFiles() async {
-        let given = node.configuration.options[DropFolderOptions.self]?.dropFolder
-        guard let folder = given ?? ProcessInfo.processInfo.environment["THALWEG_DROP_FOLDER"], !folder.isEmpty
-        else { return }
-        let root = URL(fileURLWithPath: folder).absoluteURL.standardized.path
+        guard let root = node.configuration.options[DropFolderOptions.self]?.location else { return }
         var folders = DropFolders(root: root, commands: node.commands, queries: node.queries, logger: node.logger)
         folders.store = blobs.withLock { $0 }.map { FileImport(blobs: $0, commands: node.commands).store }
         await folders.run(unless: { node.hold.isHeld })

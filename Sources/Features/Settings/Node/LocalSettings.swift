@@ -5,6 +5,7 @@ import Gateway
 import Glibc
 import Logs
 import Node
+import ProcessKit
 import SettingLayers
 import Synchronization
 
@@ -74,26 +75,33 @@ final class LocalSettings: Sendable {
         let inForce = state.withLock { $0.inForce }
         // A start tolerates a folder that is not mounted, but a new one must be there.
         for (name, value) in next.values where next[name]?.option.completion == .directory {
-            guard var path = value.entry?.values.last, path.hasPrefix("/"), inForce[name]?.words != value.words else {
+            guard let path = value.entry?.values.last, path.hasPrefix("/"), inForce[name]?.words != value.words else {
                 continue
             }
-            while next[name]?.traits.mustExist == false, access("\(path)/.", F_OK) != 0, errno == ENOENT,
-                let slash = path.lastIndex(of: "/")
-            {
-                path.removeSubrange(slash...)
-            }
-            guard access("\(path)/.", W_OK) != 0 else { continue }
-            let code = errno
-            let reason = DataFolder.lastError()
-            let remedy =
-                switch code {
-                case EACCES: "Let the server's user write to that folder"
-                case EROFS: "Mount it writable, and under systemd add it to the unit's ReadWritePaths"
-                default: "Create or mount that folder"
-                }
-            throw NodeFailure("Cannot write to '\(value.words.joined())': \(reason). \(remedy).")
+            let mustExist = next[name]?.traits.mustExist != false
+            let found = Share.ask(path) { Self.obstacle(toWriting: path, mustExist: mustExist) }
+            guard let obstacle = found ?? "it does not respond. Check the share's server" else { continue }
+            throw NodeFailure("Cannot write to '\(value.words.joined())': \(obstacle).")
         }
         return opened
+    }
+
+    /// With its remedy. Blocks.
+    private static func obstacle(toWriting folder: String, mustExist: Bool) -> String? {
+        var path = folder
+        while !mustExist, access("\(path)/.", F_OK) != 0, errno == ENOENT, let slash = path.lastIndex(of: "/") {
+            path.removeSubrange(slash...)
+        }
+        guard access("\(path)/.", W_OK) != 0 else { return nil }
+        let code = errno
+        let reason = DataFolder.lastError()
+        let remedy =
+            switch code {
+            case EACCES: "Let the server's user write to that folder"
+            case EROFS: "Mount it writable, and under systemd add it to the unit's ReadWritePaths"
+            default: "Create or mount that folder"
+            }
+        return "\(reason). \(remedy)"
     }
 
     /// Tries the named settings. The checks of a start come after the folders, whose findings explain more.

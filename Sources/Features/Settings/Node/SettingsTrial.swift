@@ -2,6 +2,7 @@ import CommandParsing
 import FeatureKit
 import Foundation
 import Node
+import ProcessKit
 import SettingLayers
 
 /// What a node finds when it tries a change of settings, beyond the checks of a start.
@@ -32,8 +33,7 @@ extension SettingsTrial {
         self.init()
         let bytes = (try? FileHandle(forReadingAtPath: "/proc/self/mountinfo")?.readToEnd()) ?? Data()
         func mount(of path: String) -> Mount? {
-            let resolved = URL(filePath: path).absoluteURL.resolvingSymlinksInPath().path
-            return Mount(of: resolved, in: String(decoding: bytes, as: UTF8.self))
+            Mount(of: Share.resolved(path).path, in: String(decoding: bytes, as: UTF8.self))
         }
         for name in names where layers[name]?.option.completion == .directory {
             guard let path = layers.values[name]?.entry?.values.last, path.hasPrefix("/"), let found = mount(of: path)

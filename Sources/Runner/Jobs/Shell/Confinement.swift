@@ -24,7 +24,7 @@ struct Confinement {
     ///
     /// - Parameter named: the absolute paths in the program's texts.
     init?(of program: String, named: Set<String>, _ allowances: Allowances) throws {
-        hidden = (allowances.nodePaths + allowances.otherFolders).filter(Files.exists)
+        hidden = try (allowances.nodePaths + allowances.otherFolders).filter(Self.exists)
         visible = allowances.folders.filter { !allowances.dividedFolders.contains($0) }
         if let tenant = allowances.tenant {
             let folders = AllowedFolders(allowances)
@@ -53,6 +53,12 @@ struct Confinement {
         // env would take it for a variable.
         guard !program.contains("=") else { throw JobFailure.invalid("Rename \(quoted(program)): it has a '='") }
         temporaryFolder = try allowances.tenant.map(Self.temporaryFolder)
+    }
+
+    /// What does not respond cannot be covered. A job that waited for it would hold up the stop of its node.
+    private static func exists(_ path: String) throws -> Bool {
+        if let exists = Share.ask(path, seconds: 10, { Files.exists(path) }) { return exists }
+        throw JobFailure("NOT_STARTED", "\(quoted(path)) does not respond, so it cannot be hidden. Check its share")
     }
 
     private static func checkIsTrusted(with program: String, _ allowances: Allowances) throws {
