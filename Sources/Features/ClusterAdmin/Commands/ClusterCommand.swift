@@ -109,9 +109,6 @@ struct ClusterInitCommand: ParsableCommand {
     )
     var groups = 1
 
-    @Flag(help: "Has no effect: a new cluster always has all features from its first command.")
-    var allFeatures = false
-
     func run() throws {
         let identity = try format.identity()
         let listen = try format.listenAddress()
