@@ -33,6 +33,8 @@ package struct SettingTraits: Sendable {
     package var mustExist = false
     /// For a duration or a number of megabytes: the data that a smaller value deletes.
     package var deletes: String?
+    /// For a secret: how the names of the settings begin that must not be used without it.
+    package var family: String?
 
     package static let plain = SettingTraits()
     package static let agreed = SettingTraits(agreement: .all)
@@ -40,6 +42,10 @@ package struct SettingTraits: Sendable {
     package static let existingFolder = SettingTraits(mustExist: true)
     package static let file = SettingTraits(form: .file)
     package static let secretFile = SettingTraits(form: .secretFile)
+
+    package static func secretFile(of family: String) -> SettingTraits {
+        SettingTraits(form: .secretFile, family: family)
+    }
 
     package static func reloadedSecretFile(blank: String) -> SettingTraits {
         SettingTraits(form: .secretFile, blank: blank)

@@ -18,7 +18,14 @@ extension ServeCommand: LayeredArguments {
         layers.isRescue = given["ignore-settings"] != nil
         let data = given["data"]?.last ?? ServeCommand().data
         let start = try StartSettings(layers, data: data) { layers in
-            try explaining(layers, data: data) { try open(layers, data: data) }
+            // A key file that is missing altogether is a mistake in the options.
+            if let file = layers.values["secrets-key-file"]?.words.last {
+                try layers.setAside {
+                    try OwnRunnerOptions.keys(in: file, data: data).open($0.values.last ?? "", context: $0.context)
+                        == nil
+                }
+            }
+            return try explaining(layers, data: data) { try open(layers, data: data) }
         }
         try requireProtection(by: start.layers, data: data)
         var command = try explaining(start.layers, data: data) {

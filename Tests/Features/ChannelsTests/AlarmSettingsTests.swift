@@ -15,6 +15,14 @@ import Testing
     }
 
     @Test(arguments: [
+        (#"{"channels":[{"name":"a","type":"syslog"}]}"#, false), (#"{"consoleUrl":"https://a"}"#, true),
+        (#"{"channels":[{"name":"a","type":"teams","url":"https://a"}]}"#, true),
+    ])
+    func `what the previous release refuses is an addition`(text: String, isAdded: Bool) throws {
+        #expect((try AlarmSettings(parsing: Array(text.utf8)).addition != nil) == isAdded)
+    }
+
+    @Test(arguments: [
         (#""type":"pigeon""#, "type 'pigeon' is unknown"),
         (#""type":"syslog","minSeverity":"info""#, "The setting 'minSeverity'"),
         (#""type":"syslog","repeatSeconds":0"#, "from 1 to"),

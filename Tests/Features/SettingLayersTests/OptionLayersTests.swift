@@ -8,7 +8,8 @@ private struct Server: LayeredArguments, ParsableCommand {
     @Option(help: .setting("Backups.")) var backups: String?
     @Option(help: .setting("Default: 7d.", .retention(with: "backups"))) var backupAge: String?
     @Option(help: .setting("Default: for ever.", .agreedInSite)) var lakeAge: String?
-    @Option(help: .setting("Password.", .secretFile)) var passwordFile: String?
+    @Option(help: .setting("Password.", .secretFile(of: "password-"))) var passwordFile: String?
+    @Option(help: .setting("Its user.")) var passwordUser: String?
     @Flag(help: .setting("Logins.", .agreed)) var auth = false
     @Flag(inversion: .prefixedNo) var proxy: Bool?
     @Option var command: [String] = []
@@ -42,6 +43,21 @@ private func differences(_ first: OptionLayers, _ second: OptionLayers) -> [Stri
 }
 
 struct OptionLayersTests {
+    @Test func `a node does without a secret that it cannot decrypt, and its family, until that is set again`() {
+        var layers = node([:], ("password-file", nil, "lost"), ("password-user", nil, "ada"), ("auth", nil, "true"))
+        layers.setAside { $0.values == ["lost"] }
+        #expect(layers.unreadable.map(\.name) == ["password-file"])
+        #expect(layers.words == ["auth": ["true"]])
+
+        layers.stored.set(.init(name: "password-file", site: nil, values: ["new"]))
+        #expect(layers.unreadable == [])
+        #expect(layers.words.keys.sorted() == ["auth", "password-file", "password-user"])
+    }
+
+    @Test func `a setting that the previous release lacks is an addition without saying so`() {
+        #expect(node().declarations.filter { !$0.isAdded }.map(\.name) == ["auth"])
+    }
+
     @Test func `a command line is validated together with the other layers`() throws {
         let words = "--password-file p --history 2d --history=3d --command a --command b --no-proxy"
         let server = try Server.parse(words.split(separator: " ").map(String.init))

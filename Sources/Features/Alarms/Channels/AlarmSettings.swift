@@ -72,6 +72,12 @@ package struct AlarmSettings: Sendable {
         for (index, value) in (list ?? []).enumerated() { try addChannel(value, place: "channel \(index + 1)") }
     }
 
+    /// What the previous release would refuse in it; nil if it has nothing like that.
+    package var addition: String? {
+        let chats = channels.filter { if case .chat = $0.value.destination { true } else { false } }
+        return consoleURL != nil ? "'consoleUrl'" : chats.keys.min().map { "The type of the channel '\($0)'" }
+    }
+
     /// The names of the channels that run a program, or write to another socket than the system log's.
     package var localChannels: [String] {
         channels.filter {

@@ -18,7 +18,10 @@ package struct DirectoryOptions: ParsableArguments {
     @Option(help: .setting("The account that searches the directory. Default: anonymous.", valueName: "dn"))
     var ldapBindDn: String?
 
-    @Option(help: .setting("A file with that account's password.", valueName: "file", .secretFile), completion: .file())
+    @Option(
+        help: .setting("A file with that account's password.", valueName: "file", .secretFile(of: "ldap-")),
+        completion: .file()
+    )
     var ldapBindPasswordFile: String?
 
     package var secretFile: String? { ldapBindPasswordFile }

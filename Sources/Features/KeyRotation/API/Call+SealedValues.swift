@@ -3,13 +3,14 @@ import Gateway
 package import HTTPAPI
 import Identifiers
 import KeyRotation
+import SettingsFeature
 import StateMachine
 
 extension Call {
     /// Names the stored credentials that this node cannot decrypt.
     package func unreadableCredentials() async throws -> [String] {
         let box = services[SecretBox.self]
-        var titles: [String] = []
+        var titles = unreadableSettings.map { "setting '\($0)'" }
         try await forEachSealedValue { value in
             if box?.open(value.sealed, context: value.context) == nil { titles.append(value.title) }
         }

@@ -24,7 +24,7 @@ struct AlarmDocument {
             throw Problem(
                 status: 409,
                 title: "INVALID_STATE",
-                detail: "This node cannot decrypt the setting 'alarms'. Give all nodes the same secrets key"
+                detail: "This node cannot decrypt the setting 'alarms'. Give it that secrets key, or set it anew"
             )
         }
         object = stored

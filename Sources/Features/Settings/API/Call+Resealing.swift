@@ -1,9 +1,15 @@
 import Authentication
 import FeatureKit
+import Gateway
 package import HTTPAPI
 import SettingLayers
 
 extension Call {
+    /// The names of the settings that this node runs without, because it cannot decrypt them.
+    package var unreadableSettings: [String] {
+        services[SettingsKeeper.self]?.local.layers.unreadable.map(\.name) ?? []
+    }
+
     /// Encrypts the secret settings with the node's first key. Their content stays, so no node needs a restart.
     ///
     /// - Returns: how many have changed, and the names of those that cannot be decrypted.

@@ -1,9 +1,12 @@
 import Authentication
+import Channels
 import CommandParsing
 import FeatureKit
 import HTTPAPI
+import Node
 import PEM
 import SettingLayers
+import StateMachine
 
 /// A request to change settings, with everything checked that needs no node.
 struct SettingsChange {
@@ -47,6 +50,7 @@ struct SettingsChange {
         guard (1...limit).contains(value.utf8.count) else {
             throw Problem.invalid("The value of '\(name)' must have 1 to \(limit) bytes. To remove it, unset it")
         }
+        try Self.requireLevel(for: value, of: declaration, call)
         switch declaration.traits.form {
         case .value:
             if let rule = Self.brokenRule(value, of: declaration) { throw Problem.invalid("'\(name)' \(rule)") }
@@ -63,6 +67,21 @@ struct SettingsChange {
         guard let place = entries.firstIndex(where: { $0.name == name }) else { return entries.append(entry) }
         guard declaration.option.isRepeating else { throw Problem.invalid("'\(name)' takes one value. Give it once") }
         entries[place].values += entry.values
+    }
+
+    /// While the previous release may come back, only what that can start with is stored.
+    private static func requireLevel(for value: String, of declaration: SettingDeclaration, _ call: Call) throws {
+        let level = try SettingsRoutes.keeper(of: call).node.groups.clusterLevel
+        let alarms = declaration.name == AlarmDocument.setting ? try? AlarmSettings(parsing: Array(value.utf8)) : nil
+        guard level <= .floor, let addition = declaration.isAdded ? "'\(declaration.name)'" : alarms?.addition else {
+            return
+        }
+        throw Problem(
+            status: 409,
+            title: "INVALID_STATE",
+            detail: "\(addition) needs feature level \(FeatureLevel.floor.rawValue + 1), but the cluster is at level "
+                + "\(level), and the previous release would not start with it. Finish the upgrade, then try again"
+        )
     }
 
     private func declaration(_ name: String) throws -> SettingDeclaration {

@@ -42,6 +42,8 @@ package struct OptionLayers: Sendable {
     package var isRescue = false
     /// Count before all layers, to check values that no node would use yet.
     package var trial: [StoredSettings.Entry] = []
+    /// What the node could not decrypt at its start.
+    private var sealed: [StoredSettings.Entry] = []
 
     package init(_ options: [OptionSummary], commandLine: OptionWords) {
         declarations = options.compactMap(SettingDeclaration.init)
@@ -90,7 +92,25 @@ package struct OptionLayers: Sendable {
 
     /// The stored settings that concern this node.
     package var entries: [StoredSettings.Entry] {
-        isRescue ? [] : stored.entries.filter { $0.site == nil || $0.site == site }
+        let families = unreadable.compactMap { self[$0.name]?.traits.family }
+        return (isRescue ? [] : stored.entries).filter { entry in
+            (entry.site == nil || entry.site == site) && !sealed.contains(entry)
+                && !families.contains { entry.name.hasPrefix($0) }
+        }
+    }
+
+    /// The settings that the node does without, until they are set again or it starts with their key.
+    package var unreadable: [StoredSettings.Entry] { sealed.filter(stored.entries.contains) }
+
+    /// Does without the secrets that cannot be decrypted, as after a restore with an older recovery kit. Only a node
+    /// that serves can be given new ones.
+    package mutating func setAside(where isUnreadable: (StoredSettings.Entry) throws -> Bool) rethrows {
+        // Without a site's value, that of the cluster applies.
+        while let entry = try entries.first(where: {
+            try self[$0.name]?.traits.form == .secretFile && values[$0.name]?.entry == $0 && isUnreadable($0)
+        }) {
+            sealed.append(entry)
+        }
     }
 
     /// The options that come from the settings or the machine's remembered options, sorted.

@@ -9,7 +9,7 @@ package struct StartSettings: Sendable {
     package let awaitsCopy: Bool
 
     /// Changes nothing in the folder, which need not exist.
-    package init(_ given: OptionLayers, data: String, open: (OptionLayers) throws -> OpenedOptions) throws {
+    package init(_ given: OptionLayers, data: String, open: (inout OptionLayers) throws -> OpenedOptions) throws {
         var layers = given
         let copy = given.isRescue ? try? StoredSettings.load(from: data) : try StoredSettings.load(from: data)
         let retentions = try Retentions.load(from: data)
@@ -30,8 +30,8 @@ package struct StartSettings: Sendable {
         }
         // A damaged file `cluster` is reported when the node starts.
         let isJoiner = (try? ClusterSettings.load(folder: data))?.origin == .joiner
+        opened = try open(&layers)
         self.layers = layers
         awaitsCopy = isJoiner && copy == nil && !isOld && !given.isRescue
-        opened = try open(layers)
     }
 }

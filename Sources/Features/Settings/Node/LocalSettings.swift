@@ -47,7 +47,10 @@ final class LocalSettings: Sendable {
 
     var report: NodeReport {
         var report = state.withLock { NodeReport(inForce: $0.inForce, layers: $0.layers) }
-        report.problem = problem
+        let unreadable = layers.unreadable.map { "'\($0.name)'" }.joined(separator: ", ")
+        let remedy = "Add the key to its secrets key file and restart it, or set that again"
+        report.problem =
+            problem ?? (unreadable.isEmpty ? nil : "It runs without \(unreadable), which it cannot decrypt. \(remedy)")
         // Whoever configures nodes by hand may want them to differ.
         if host.start.layers.remembered.isFromSetup {
             report.claimDuties(layers.values, isVoter: node.isVoter)

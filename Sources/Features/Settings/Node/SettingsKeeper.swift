@@ -61,6 +61,7 @@ final class SettingsKeeper: Sendable {
         var answer = SettingsQuestion.Answer(report: local.report, isBehind: question.isFresh && !isCurrent)
         if question.wantsSettings, !local.awaitsCopy {
             answer.settings = isCurrent ? committed.latest : local.layers.stored
+            answer.keepsLevel = node.groups.cluster.view.withLock { $0.keepsLevel }
         }
         guard let candidate = question.candidate, !local.awaitsCopy else { return answer }
         var layers = local.layers
@@ -115,7 +116,11 @@ final class SettingsKeeper: Sendable {
         let members = answers.filter { $0.settings != nil }
         guard !members.isEmpty else { return false }
         let newest = members.compactMap(\.settings).max { $0.version < $1.version } ?? StoredSettings()
-        try await offload { [local] in try local.receive(newest, from: members.map(\.report)) }
+        try await offload { [local, node] in
+            // Otherwise the level would rise once the older members have been replaced.
+            if members.contains(where: { $0.keepsLevel == true }) { try node.keepLevel(true) }
+            try local.receive(newest, from: members.map(\.report))
+        }
         return true
     }
 

@@ -18,6 +18,8 @@ struct SettingsQuestion: Codable, Sendable {
         var deletions: [String]?
         /// Whether the node could not take over all that is committed in time.
         var isBehind: Bool?
+        /// Whether it keeps the feature level down.
+        var keepsLevel: Bool?
     }
 
     /// Whether the node first takes over all that is committed.

@@ -33,6 +33,16 @@ struct Founding {
             try await machine.asOwner { try ServerConnection.write(kit: text, to: machine.kitFile) }
         }
         report.kit = machine.kitFile
+        if setup.options.restore != nil { report.warnings += await unreadableSecrets(as: login) }
+    }
+
+    /// Names what the kit's keys do not decrypt.
+    private func unreadableSecrets(as login: Credentials) async -> [String] {
+        let request = APIRequest(.get, "checkup", root: APIRequest.ownRoot, about: "the checkup")
+        let findings = (try? await send(request, as: login))?["findings"].arrayValue ?? []
+        return findings.filter { $0["check"].stringValue == "secrets" }.map {
+            "\($0.text("problem")) \($0.text("fix"))"
+        }
     }
 
     private func prepareNewCluster(as login: Credentials, report: inout SetupReport) async throws {
