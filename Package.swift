@@ -562,7 +562,8 @@ let targets: [Target] = [
         .cold,
         uses: [
             "ClusterCertificates", "CommandLineClient", "CommandParsing", "Gateway", "HTTPAPI", "JSON", "Logs", "Node",
-            "ProcessKit", "RestartCommands", "SettingLayers", "StateMachine", "StateStore", "StorageFiles",
+            "ProcessKit", "RestartCommands", "SelfRestart", "SettingLayers", "StateMachine", "StateStore",
+            "StorageFiles",
         ]
     ),
     .clang("Features/ClusterAdmin/Console", named: "CClusterAdminConsole", exclude: ["assets"]),

@@ -36,3 +36,9 @@ package struct DrillsFeature: Feature {
         node.services[RestartAgent.self]?.show(jobs)
     }
 }
+
+// A site that refuses other commands can still be restarted.
+extension BeginDrill: AccessCommand {}
+extension RenewDrill: AccessCommand {}
+extension EndDrill: AccessCommand {}
+extension CloseDrill: AccessCommand {}

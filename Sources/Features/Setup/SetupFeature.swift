@@ -34,6 +34,16 @@ package struct SetupFeature: Feature {
         try folder.update(by: keyring, node: settings.nodeID, hosts: hosts, now: UTCTime.now())
     }
 
+    /// Throws unless the node could start with its key folder. Changes nothing.
+    package static func checkKeys(data: String) throws {
+        // With a keyring, a start issues the node's certificate.
+        guard let settings = try ClusterSettings.load(folder: data),
+            try KeyFolder(settings.certificates).keyring() == nil
+        else { return }
+        let identity = try CertificateFolder.read(settings.certificates)
+        try settings.check(certificateCluster: "\(identity.clusterID)", certificateNode: identity.nodeID)
+    }
+
     /// Whether the node passes its keys on to new nodes and to recovery kits, so that its key files are its own.
     package static func managesKeys(with services: Services) -> Bool { services[KeyKeeper.self] != nil }
 

@@ -98,6 +98,10 @@ struct ServeCommand: AsyncParsableCommand {
     @Flag(name: .long, help: .hidden)
     var stopAtEndOfInput = false
 
+    /// For a restart: checks the options and their files, changes nothing, and exits.
+    @Flag(name: .long, help: .hidden)
+    var checkStart = false
+
     @Flag(name: .long, help: "Refuse a data folder that is not a cluster's, such as an empty one after a lost disk.")
     var requireCluster = false
 
@@ -283,6 +287,7 @@ struct ServeCommand: AsyncParsableCommand {
         if testMode { return try await serveTests(configuration, logger: logger) }
         try TestFolder.checkIsOrdinary(data)
         try checkJobFolders()
+        if checkStart { return try ServerRun(options: self, logger: logger).checkFiles() }
         try FolderReplacement.complete(folder: data, logger: logger)
         // After the options are checked, since an import cannot be undone; before signals are caught, since it can be
         // ended at any point.

@@ -1,3 +1,4 @@
+import AlarmsFeature
 import ClusterAdminFeature
 import ConnectorsFeature
 import DoctorFeature
@@ -39,6 +40,13 @@ struct ServerRun {
         // A full disk must not prevent the start.
         try? node.folder.record(serveArguments: options.recordedArguments, pathOptions: ServeCommand.pathOptions)
         return node
+    }
+
+    /// Reads what `serve` would read from outside the data folder.
+    func checkFiles() throws {
+        _ = (try apiConfiguration(), try options.ldap.directory(hasLogin: options.login.auth))
+        try options.alarms.check()
+        try SetupFeature.checkKeys(data: options.data)
     }
 
     func serve(_ configuration: NodeConfiguration, until stop: StopRequest) async throws {

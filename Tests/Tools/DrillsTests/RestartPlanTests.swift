@@ -42,6 +42,12 @@ import Testing
                 }, .done
             ),
             (
+                Self.plan(.upgrade) {
+                    Self.upgradeNodes(&$0)
+                    $0.lacksMembers = true
+                }, .done
+            ),
+            (
                 Self.plan(.upgrade) { $0.nodes[1].report?.restartKey = "7" },
                 .fail("Node 2 has restarted, but does not run the installed program. See its log")
             ),

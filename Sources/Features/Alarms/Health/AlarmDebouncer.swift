@@ -21,6 +21,7 @@ struct AlarmDebouncer: Sendable {
         for findings: [Finding],
         in registry: AlarmRegistry,
         policy: AlarmPolicy,
+        during chores: ChoreWatch,
         now: WallTime,
         isUndecided: (Finding) -> Bool
     ) -> [AlarmChange] {
@@ -32,7 +33,10 @@ struct AlarmDebouncer: Sendable {
         for finding in admitted + Self.storm(surplus, beside: open) {
             let since = presentSince[finding.id] ?? now
             present[finding.id] = since
-            let hasLasted = now - since >= AlarmKind(rawValue: finding.kind)?.raiseDelay ?? 0
+            let delay = AlarmKind(rawValue: finding.kind).map {
+                max($0.raiseDelay, chores.excuses($0) ? ChoreWatch.longestExcuse : 0)
+            }
+            let hasLasted = now - since >= delay ?? 0
             if known[finding.id].map({ Self.isUpdate(finding, to: $0, now) }) ?? hasLasted {
                 changes.append(.seen(finding))
             }
@@ -55,6 +59,8 @@ struct AlarmDebouncer: Sendable {
     private static func isUpdate(_ finding: Finding, to alarm: AlarmRecord, _ now: WallTime) -> Bool {
         !alarm.isPresent || finding.severity > alarm.finding.severity
             || finding.inhibitedBy != alarm.finding.inhibitedBy
+            // Its number changes only with an upgrade, which is when people read it.
+            || finding.kind == AlarmKind.levelKept.rawValue && finding.summary != alarm.finding.summary
             || GroupTime(by: now) >= alarm.lastSeenAt.later(by: refresh)
     }
 

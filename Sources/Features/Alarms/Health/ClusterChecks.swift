@@ -8,6 +8,7 @@ struct ClusterChecks {
     let verdict: HealthVerdict
     let registry: AlarmRegistry
     let drilledNodes: Set<NodeID>
+    let overdueNodes: Set<NodeID>
 
     var findings: [Finding] {
         let quorum = quorum
@@ -65,6 +66,13 @@ struct ClusterChecks {
 
     private func absence(of entry: ClusterHealth.Entry) -> Finding? {
         let node = entry.node
+        if overdueNodes.contains(node) {
+            return .nodeDown(
+                entry.member,
+                "Node \(node) was stopped to restart, and has not come back.",
+                isDrill: false
+            )
+        }
         if entry.liveness == .stopped {
             return AlarmKind.nodeAway.finding(.warning, node.source, "Node \(node) was stopped and has not come back.")
         }

@@ -30,6 +30,12 @@ package struct ClusterHealth: Hashable, Sendable {
     /// Whether every node that may be running has recently reported which groups it leads.
     var isComplete: Bool { nodes.allSatisfy { $0.heartbeat != nil || $0.liveness.isDown || $0.liveness == .stopped } }
 
+    /// The members that seem not to run, and that no group needs for its majority, such as a standby site's.
+    package var absentLearners: Set<NodeID> {
+        let voting = Set(groups.values.joined().filter(\.isVoter).map(\.node))
+        return Set(nodes.filter { $0.liveness != .up && $0.liveness != .unreachable }.map(\.node)).subtracting(voting)
+    }
+
     /// Whether some group stops while one of its voters does.
     package var lacksSpareVoter: Bool {
         voters.count < 3 || groups.values.contains { members in (1...2).contains(members.count { $0.isVoter }) }

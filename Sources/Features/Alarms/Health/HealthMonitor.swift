@@ -48,6 +48,7 @@ package struct HealthMonitor: Sendable {
     private var policy = AlarmPolicy()
     private var detector = FailureDetector()
     private var watchdog = DiskWatchdog()
+    private var chores = ChoreWatch()
     private var debouncer = AlarmDebouncer()
     private var keeper = AlarmCoordinator()
     private var lastTick: WallTime
@@ -104,13 +105,15 @@ package struct HealthMonitor: Sendable {
         if awake >= commits.next { commits = (commits.later, picture.commitIndexes, awake + Self.lagLimit) }
         verdict = HealthVerdict(picture, earlierCommits: commits.earlier)
         if facts.backlog != engine.backlog { engine = (facts.backlog, facts.backlog?.findings(policy) ?? []) }
+        chores.observe(facts, picture, now: awake)
         let registry = keeper.ownRegistry ?? shared.registry
         let checks = ClusterChecks(
             picture: picture,
             policy: policy,
             verdict: verdict,
             registry: registry,
-            drilledNodes: facts.drilledNodes
+            drilledNodes: facts.drilledNodes,
+            overdueNodes: chores.overdue
         )
         let leaders = picture.leaders
         if leaders != leadership.leaders { leadership = (leaders, awake) }
@@ -118,7 +121,8 @@ package struct HealthMonitor: Sendable {
         let knowsEngine = facts.backlog != nil && picture.leaderlessGroups.isEmpty
         let isCounting = awake - leadership.since < Self.countTime
         let findings = checks.findings + engine.findings
-        let changes = debouncer.changes(for: findings, in: registry, policy: policy, now: now) { finding in
+        let changes = debouncer.changes(for: findings, in: registry, policy: policy, during: chores, now: now) {
+            finding in
             if checks.isUndecided(finding) || checks.isOutOfSight(finding, shared: shared.registry) { return true }
             return (!knowsEngine || isCounting && registry[finding.id]?.isPresent == true)
                 && Self.engineSources.contains(where: finding.matches)

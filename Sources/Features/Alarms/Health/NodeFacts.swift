@@ -78,6 +78,8 @@ package struct NodeFacts: Sendable {
     package var links: [NodeID: Link] = [:]
     /// The nodes whose absence a drill has announced.
     package var drilledNodes: Set<NodeID> = []
+    /// The one that is running.
+    package var chore: Chore?
     package var replicas: [ReplicaProgress] = []
     package var version = ""
     package var supportedLevel: UInt64 = 1

@@ -48,6 +48,9 @@ package struct AlarmOptions: ParsableArguments, Sendable {
         do { return try AlarmSettings(parsing: bytes) } catch { throw NodeFailure("\(alarms): \(error)") }
     }
 
+    /// Throws unless a node could start with the file.
+    package func check() throws { _ = try settings() }
+
     /// Throws unless the file can be a setting of the cluster, which must not give access to a machine.
     package func checkShared() throws {
         guard let name = try settings().localChannels.first else { return }

@@ -33,6 +33,8 @@ package protocol HealthGateway: Sendable {
     /// Sets another feature's finding, until the same reporter passes nil. If it lasts, it becomes an alarm.
     func report(_ finding: Finding?, by reporter: String)
     func change(_ change: AlarmChange, by subject: String?, timeout: Duration) async -> RequestOutcome
+    /// Says which chore is running, if any.
+    func note(_ chore: Chore?)
     /// For so long, this node takes the other's absence for a drill.
     func markAsDrill(_ node: NodeID, for duration: Duration)
     /// The alarm that the node's absence in a drill raises, and the channels that get it.

@@ -31,6 +31,7 @@ final class HealthRunner: Sendable {
     let reported = Mutex<[String: Finding]>([:])
     /// Until when a node's absence is a drill.
     let drills = Mutex<[NodeID: ContinuousClock.Instant]>([:])
+    let chore = Mutex<Chore?>(nil)
     private let base: NodeContext
     private let notifier: Mutex<Notifier>
     /// The last heartbeat of each peer since the last tick: the transport's thread never waits for a tick to end.
@@ -139,6 +140,7 @@ final class HealthRunner: Sendable {
             var facts = sensors.facts
             facts.links = links
             facts.drilledNodes = drills.withLock { Set($0.filter { $0.value > .now }.keys) }
+            facts.chore = chore.withLock { $0 }
             facts.backlog?.reported = reported.withLock { $0.sorted { $0.key < $1.key }.map(\.value) }
             note(facts, certificateExpiry: sensors.certificateExpiry)
             let (heartbeats, shared) = (arrived.withLock { exchange(&$0, with: [:]) }, shared)

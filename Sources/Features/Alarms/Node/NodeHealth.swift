@@ -43,6 +43,8 @@ struct NodeHealth: HealthGateway {
 
     func report(_ finding: Finding?, by reporter: String) { runner.reported.withLock { $0[reporter] = finding } }
 
+    func note(_ chore: Chore?) { runner.chore.withLock { $0 = chore } }
+
     func markAsDrill(_ node: NodeID, for duration: Duration) { runner.drills.withLock { $0[node] = .now + duration } }
 
     func drillAlarm(of node: NodeID) -> (id: String, channels: [String]) {

@@ -19,17 +19,17 @@ struct ClusterUpgradeCommand: AsyncParsableCommand {
               thalweg cluster upgrade --finish
 
             With --json one JSON document is printed, with the fields version, backup, restarted, featureLevel, \
-            isLevelKept, mayChange and notes. With --finish it has only featureLevel.
+            isLevelKept, mayChange and notes. With --finish it has only featureLevel and backup.
             """
     )
 
     @Flag(help: "Keep the feature level down until --finish, so that the old release can come back.")
     var keepLevel = false
 
-    @Flag(help: "Let a feature level that was kept down rise. This cannot be undone.")
+    @Flag(help: "Take a backup, and let a feature level that was kept down rise. This cannot be undone.")
     var finish = false
 
-    @Flag(help: "Upgrade without taking a backup.")
+    @Flag(help: "Upgrade or finish without taking a backup.")
     var noBackup = false
 
     @OptionGroup var options: RestartOptions
@@ -50,7 +50,8 @@ struct ClusterUpgradeCommand: AsyncParsableCommand {
             result["restarted"] = .array([])
             for name in ["version", "isLevelKept", "notes"] { result[name] = checked.member(name) }
             let version = TerminalText.sanitized(checked.text("version"))
-            return try show(result, "nothing to upgrade: all nodes run \(version), which is installed", session)
+            let nodes = RestartInTurn.nodes(in: checked)
+            return try show(result, "nothing to upgrade: \(nodes) run \(version), which is installed", session)
         }
         let notices = await UpgradeNotices(of: ServerProduct.current.upgradeTopics(), on: session.connection)
         for line in notices.lines { try restart.say(line) }
@@ -63,7 +64,8 @@ struct ClusterUpgradeCommand: AsyncParsableCommand {
         result["mayChange"] = notices.json
         for name in ["featureLevel", "isLevelKept", "notes"] { result[name] = done.member(name) }
         let version = TerminalText.sanitized(checked.text("version"))
-        try show(result, "all nodes run \(version), at feature level \(done.digits("featureLevel"))", session)
+        let nodes = RestartInTurn.nodes(in: done)
+        try show(result, "\(nodes) run \(version), at feature level \(done.digits("featureLevel"))", session)
         guard !keepLevel || done.member("featureLevel")?.integerValue == level else {
             throw ClientFailure.refused(
                 "the feature level rose before a node could keep it, so going back needs the backup"
@@ -114,7 +116,25 @@ struct ClusterUpgradeCommand: AsyncParsableCommand {
 
     // MARK: Finishing
 
+    /// The log of the upgrade's backup ends with the next backup, so only a new one reaches up to the rise.
+    ///
+    /// - Returns: nil if no level is kept, or no node has a place for backups.
+    private func takeLastBackup(_ session: Session) async throws -> String? {
+        let status = try await session.connection.send(.clusterStatus)
+        let isDown = status.member("featureLevel") != status.member("supportedFeatureLevel")
+        guard !noBackup, isDown || status.member("isLevelKept")?.boolValue == true else { return nil }
+        let restart = await RestartInTurn(session, options, isUpgrade: true)
+        let request = APIRequest(.get, "backups", root: APIRequest.ownRoot, about: "the backups")
+        for connection in restart.connections {
+            guard let response = try? await connection.exchange(request), response.status != 409 else { continue }
+            return try await takeBackup(session, restart)
+        }
+        try restart.say("no node takes backups, so there is no way back")
+        return nil
+    }
+
     private func raiseLevel(_ session: Session) async throws {
+        let backup = try await takeLastBackup(session)
         var request = APIRequest(.delete, "cluster", "kept-level", root: APIRequest.ownRoot, about: "the upgrade")
         request.isForAllTenants = true
         // Each node runs its installed program's check.
@@ -125,8 +145,9 @@ struct ClusterUpgradeCommand: AsyncParsableCommand {
         case 409: throw ClientFailure.refused(Problem(response).detail)
         default: throw Problem(response).failure(for: request)
         }
-        let answer = try response.document()
-        let level = answer.member("featureLevel")?.integerValue ?? 0
+        var answer = JSONFields(texts: ["backup": backup])
+        answer["featureLevel"] = try response.document().member("featureLevel")
+        let level = answer["featureLevel"]?.integerValue ?? 0
         let deadline = ContinuousClock.now + options.timeout.duration
         try await session.withProgress({ "waiting for feature level \(level)" }) {
             while try await session.connection.send(.clusterStatus).member("featureLevel")?.integerValue ?? 0 < level {
@@ -136,6 +157,6 @@ struct ClusterUpgradeCommand: AsyncParsableCommand {
                 try await Task.sleep(for: .milliseconds(250))
             }
         }
-        try session.show(answer) { ["the upgrade is finished, at feature level \(level)"] }
+        try session.show(answer.value) { ["the upgrade is finished, at feature level \(level)"] }
     }
 }

@@ -1,6 +1,9 @@
 import CommandLineClient
 import CommandParsing
+import Glibc
 import Node
+import ProcessKit
+import SelfRestart
 import SettingLayers
 import StateMachine
 import StateStore
@@ -78,6 +81,16 @@ struct UpgradeCheckCommand: ParsableCommand {
         report.supportedLevel = schema.catalogue.featureLevel.rawValue
         report.freeBytes = FolderSurvey.freeBytes(at: data)
         report.certificate = try ServedCertificate.check(data: data, given: serveOptions)
+        try tryStart()
         return report
+    }
+
+    /// Only a server's child has its environment, and sees its files.
+    private func tryStart() throws {
+        guard DataFolder.readText("\(data)/lock") == "\(getppid())",
+            let command = Files.text("/proc/\(getppid())/cmdline")?.dropLast()
+        else { return }
+        let words = command.split(separator: "\0", omittingEmptySubsequences: false).map(String.init)
+        try StartTrial.run(OwnProgram.current.path, as: words)
     }
 }

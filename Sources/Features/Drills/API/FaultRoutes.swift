@@ -7,6 +7,7 @@ import Health
 import Identifiers
 import JSON
 import Node
+import SelfRestart
 import StateMachine
 
 /// The faults that a node does to itself for a drill.
@@ -82,6 +83,16 @@ enum FaultRoutes {
             _ = await notices.announce(seconds: seconds)
             return .json(answer)
         case .crash, .silence, .restart:
+            if call.services[HoldService.self]?.hold.isHeld == true {
+                throw refusal("Node \(wanted) is not ready: it is held")
+            }
+            if fault != .silence {
+                do {
+                    try await offload { try StartTrial.run("/proc/self/exe") }
+                } catch {
+                    throw refusal("Node \(wanted): \(error)")
+                }
+            }
             if let obstacle = await notices.reserve(seconds: seconds) { throw refusal(obstacle) }
             return response(answer) { isSent in
                 if isSent { await host?.perform(fault, seconds: seconds) }

@@ -29,7 +29,7 @@ enum RestartRoutes {
                 "drillKey?": .key, "version": .text, "isNeeded restartsNodes pauses isLevelKept": .boolean,
                 "notes": [.text],
             ],
-            note: "409 while a drill or a restart runs, and `NOT_READY` while a node is down or behind. "
+            note: "409 while a drill or a restart runs, and `NOT_READY` while a voter is down or a node is behind. "
                 + "To stop it, end its drill as `ABORTED`",
             handler: begin
         ),
@@ -155,6 +155,10 @@ enum RestartRoutes {
             }
             return "node \(node) cannot stop yet: \(reason)"
         }
+        func fail(_ reason: String) async throws -> (state: String, message: String) {
+            _ = try await call.submitFurther(Command(EndDrill(key, as: .aborted)))
+            return ("FAILED", reason)
+        }
         switch survey.plan.next {
         case .wait(let reason):
             // That node stops as soon as its jobs have ended.
@@ -171,14 +175,13 @@ enum RestartRoutes {
             guard let report = await survey.agent.ask(NodeID(node), question) else {
                 return ("WAITING", "node \(node) does not respond")
             }
+            if let objection = report.objection { return try await fail("Node \(node): \(objection)") }
             if let trouble = report.trouble { return ("WAITING", "node \(node) cannot stop yet: \(trouble)") }
             return ("RESTARTING", "node \(node)")
         case .restartRunner(let name):
             _ = await survey.reports(RestartQuestion(key: survey.plan.key, runner: name))
             return ("RESTARTING", name)
-        case .fail(let reason):
-            _ = try await call.submitFurther(Command(EndDrill(key, as: .aborted)))
-            return ("FAILED", reason)
+        case .fail(let reason): return try await fail(reason)
         case .done:
             _ = try await call.submitFurther(Command(EndDrill(key, as: .passed)))
             return ("DONE", "")
@@ -191,10 +194,10 @@ enum RestartRoutes {
         var survey = try RestartSurvey(call, .upgrade)
         for keepsLevel in [nil, false] as [Bool?] {
             await survey.askNodes(RestartQuestion(checks: keepsLevel == nil, keepsLevel: keepsLevel))
+            if let id = survey.leftOut.min()?.rawValue ?? survey.plan.nodes.first(where: { $0.report == nil })?.id {
+                throw refusal("Node \(id) does not respond. Start it or remove it, and try again")
+            }
             for node in survey.plan.nodes {
-                guard node.report != nil else {
-                    throw refusal("Node \(node.id) does not respond. Start it or remove it, and try again")
-                }
                 guard node.report?.running == survey.plan.nodes[0].report?.running else {
                     throw refusal("The nodes run different releases. Run 'thalweg cluster upgrade' first")
                 }

@@ -19,6 +19,8 @@ struct RestartSurvey: Sendable {
     let agent: RestartAgent
     let health: any HealthGateway
     private(set) var plan: RestartPlan
+    /// The members without a vote that are away. The plan does not have them.
+    private(set) var leftOut: Set<NodeID> = []
     /// What the operator still has to do.
     private(set) var notes: [String] = []
     /// Whether a runner has another program installed than it runs.
@@ -33,10 +35,10 @@ struct RestartSurvey: Sendable {
         plan = RestartPlan(purpose, key: key.map { "\($0)" })
     }
 
-    /// Asks all nodes.
+    /// Asks all nodes that are not left out.
     func reports(_ question: RestartQuestion) async -> [NodeID: RestartReport] {
         await withTaskGroup(of: (NodeID, RestartReport?).self) { group in
-            for entry in health.picture.nodes {
+            for entry in health.picture.nodes where !leftOut.contains(entry.node) {
                 group.addTask { (entry.node, await agent.ask(entry.node, question)) }
             }
             var reports: [NodeID: RestartReport] = [:]
@@ -46,10 +48,12 @@ struct RestartSurvey: Sendable {
     }
 
     mutating func askNodes(_ question: RestartQuestion) async {
+        leftOut = agent.notices.leftOut(ofRestart: plan.key)
         let reports = await reports(question)
         let (picture, verdict) = (health.picture, health.verdict)
         plan.level = agent.node.groups.clusterLevel.rawValue
-        plan.nodes = picture.nodes.map { entry in
+        plan.lacksMembers = !leftOut.isEmpty
+        plan.nodes = picture.nodes.filter { !leftOut.contains($0.node) }.map { entry in
             var node = RestartPlan.Node(entry.node.rawValue)
             node.isVoter = entry.member.isVoter
             node.isLeader = picture.leaders[.cluster] == entry.node
@@ -61,6 +65,9 @@ struct RestartSurvey: Sendable {
             plan.nodes.compactMap { node in node.report?.awaitedJobs.map { "node \(node.id) finishes \($0)" } }.first
         notes = plan.nodes.compactMap { node in
             node.report?.changedUnit.map { Self.unitNote("node \(node.id)", unit: $0) }
+        }
+        notes += leftOut.sorted().map {
+            "node \($0) was not restarted: it is away. Unless it has to start anyway, repeat this once it is back"
         }
     }
 

@@ -99,7 +99,12 @@ package struct RestartInTurn: Sendable {
     package static func summary(of result: JSONValue) -> [String] {
         let count = (result.member("restarted")?.arrayValue ?? []).count { $0.stringValue?.hasPrefix("node ") == false }
         let runners = count == 0 ? "" : " and \(count) runner\(count == 1 ? "" : "s")"
-        return ["all nodes\(runners) have restarted"] + warnings(in: result)
+        return ["\(nodes(in: result))\(runners) have restarted"] + warnings(in: result)
+    }
+
+    /// What to call the nodes that have taken part.
+    package static func nodes(in result: JSONValue) -> String {
+        warnings(in: result).contains { $0.hasPrefix("Warning: node ") } ? "the reachable nodes" : "all nodes"
     }
 
     private func request(_ path: String, _ more: KeyValuePairs<String, Bool> = [:]) -> APIRequest {
@@ -191,7 +196,10 @@ package struct RestartInTurn: Sendable {
                     result["restarted"] = .array(turns.filter { $0.hasPrefix("node ") }.map { .string($0) } + runners)
                     for name in ["featureLevel", "isLevelKept", "notes"] { result[name] = step.member(name) }
                     return result.value
-                case "FAILED": throw ClientFailure.refused("\(message). No further node was restarted")
+                case "FAILED":
+                    throw ClientFailure.refused(
+                        "\(message.hasSuffix(".") ? message : message + ".") No further node was restarted"
+                    )
                 case "RESTARTING" where !turns.contains(message):
                     turns.append(message)
                     reminder = .now + Self.reminderInterval

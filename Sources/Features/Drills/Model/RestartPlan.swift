@@ -44,6 +44,8 @@ package struct RestartPlan: Sendable {
     package let key: String?
     /// By id.
     package var nodes: [Node] = []
+    /// Whether members are left out because they are away. They hold the feature level back.
+    package var lacksMembers = false
     package var runners: [Runner] = []
     /// The cluster's feature level.
     package var level: UInt32 = 0
@@ -112,7 +114,7 @@ package struct RestartPlan: Sendable {
         if let node = pending.first(where: { !$0.isVoter }) ?? pending.first(where: { !$0.isLeader }) ?? pending.first {
             return .restartNode(node.id)
         }
-        if purpose == .upgrade, !isLevelKept, level < commonLevel {
+        if purpose == .upgrade, !isLevelKept, !lacksMembers, level < commonLevel {
             return .wait("the feature level has not risen to \(commonLevel) yet")
         }
         return runners.filter { !$0.hasRestarted }.map(\.name).min().map { .restartRunner($0) } ?? .done

@@ -18,21 +18,8 @@ package struct DrillKeeper: Service {
     private static let timeout = Duration.seconds(20)
     /// In milliseconds. A switch-over later than this would surprise the operator.
     private static let returnPatience: Int64 = 3_600_000
-
-    private struct OpenDrill {
-        let row: ViewRow
-
-        func number(_ field: String) -> Int64 {
-            if case .integer(let number) = row.values[View.drill.position(field)] { number } else { 0 }
-        }
-
-        func text(_ field: String) -> String {
-            if case .text(let text) = row.values[View.drill.position(field)] { text } else { "" }
-        }
-
-        var key: Key { Key(number("drillKey")) }
-        var state: DrillState? { DrillState.allCases.first { $0.word == text("state") } }
-    }
+    /// In milliseconds: for how long an interrupted restart may wait to be run again.
+    private static let repeatPatience: Int64 = 900_000
 
     private let node: ThalwegNode
     private let health: any HealthGateway
@@ -55,26 +42,35 @@ package struct DrillKeeper: Service {
                     // A stale read wakes no group that is idle.
                     await !openDrills(.stale).isEmpty
                 else { continue }
-                for drill in await openDrills(.linearizable) { await tend(drill) }
+                let drills = await openDrills(.linearizable)
+                for drill in drills { await tend(drill, among: drills) }
             }
         }
     }
 
     private func openDrills(_ consistency: ReadConsistency) async -> [OpenDrill] {
-        let filter = SearchFilter.compare(field: View.drill.position("isOpen"), .equal, values: [.integer(1)])
-        let page = try? await node.queries.search(SearchRequest(view: .drill, filter: filter), consistency: consistency)
-        return page?.rows.map(OpenDrill.init) ?? []
+        (try? await OpenDrill.all(node.queries, consistency)) ?? []
     }
 
     private func submit(_ command: some CommandKind) async {
         _ = await node.commands.submit(Command(command), options: RequestOptions(timeout: Self.timeout))
     }
 
-    private func tend(_ drill: OpenDrill) async {
+    private func tend(_ drill: OpenDrill, among drills: [OpenDrill]) async {
         let now = health.board.now.rawValue
         guard drill.state != .running else {
             if drill.number("leaseEnd") <= now { await submit(EndDrill(drill.key, as: .abandoned)) }
             return
+        }
+        if drill.state == .abandoned, drill.purpose != nil {
+            let later = drills.filter { $0.purpose != nil && $0.key > drill.key }
+            // An upgrade that has reached all nodes or none leaves nothing that other alarms would miss.
+            let versions = Set(health.picture.nodes.compactMap(\.heartbeat?.version))
+            if later.contains(where: { $0.state == .passed }) || drill.purpose == .upgrade && versions.count == 1 {
+                return await submit(CloseDrill(drill.key))
+            }
+            guard now >= drill.number("endDate") + Self.repeatPatience, !later.contains(where: { $0.state == .running })
+            else { return }
         }
         for change in alarmChanges(drill) {
             guard await health.change(change, by: nil, timeout: Self.timeout) == .done else { return }
@@ -88,7 +84,7 @@ package struct DrillKeeper: Service {
         let what = drill.state == .abandoned ? "stopped without a report" : "has failed"
         let scenario = drill.text("scenario")
         let text =
-            RestartPlan.Purpose(rawValue: scenario).map { "'thalweg cluster \($0)' was interrupted. Run it again." }
+            drill.purpose.map { "'thalweg cluster \($0)' was interrupted. Run it again." }
             ?? "The drill '\(scenario)' \(what): see 'thalweg drill show \(drill.key)'."
         let finding = AlarmKind.drillFailed.finding(.warning, "drill-\(scenario)", text)
         switch drill.state {

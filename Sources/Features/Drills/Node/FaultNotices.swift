@@ -27,6 +27,8 @@ final class FaultNotices: Sendable {
     /// Set while the node serves clients.
     private let neighbours = Mutex<(health: any HealthGateway, status: NodeStatus)?>(nil)
     private let hasFault = Atomic(false)
+    /// The latest restart, and the nodes that have announced their turn in it.
+    private let turns = Mutex<(key: String, nodes: Set<NodeID>)>(("", []))
 
     init(_ node: NodeContext) { self.node = node }
 
@@ -38,6 +40,7 @@ final class FaultNotices: Sendable {
             PeerHandler(Notice.self) { [self] notice, incoming in
                 let seconds = notice.seconds == 0 ? 0 : notice.seconds + Self.graceSeconds
                 neighbours.withLock { $0?.health }?.markAsDrill(incoming.peer, for: .seconds(seconds))
+                turns.withLock { _ = $0.nodes.insert(incoming.peer) }
                 Task {
                     var writer = ByteWriter()
                     writer.write(await trouble)
@@ -52,24 +55,39 @@ final class FaultNotices: Sendable {
         get async {
             if hasFault.load(ordering: .sequentiallyConsistent) { return "it is about to stop" }
             guard let status = neighbours.withLock({ $0?.status }) else { return "it is starting or stopping" }
-            if node.hold.isHeld { return "it is held" }
-            if let reason = await status.notReadyReason() { return reason }
+            // A lasting hold outlasts a restart, and does not keep a node from voting.
+            let hold = node.hold.standing
+            if hold?.isBrief == true { return "it is held" }
+            if let reason = await status.notReadyReason(), reason != hold?.reason { return reason }
             return await status.doubt() ?? ""
         }
+    }
+
+    func note(restart key: String) { turns.withLock { if $0.key != key { $0 = (key, []) } } }
+
+    /// The members that a restart does without: they have no vote, and it has not stopped them itself.
+    func leftOut(ofRestart key: String?) -> Set<NodeID> {
+        let absent = neighbours.withLock { $0?.health }?.picture.absentLearners ?? []
+        return absent.subtracting(turns.withLock { $0.key == key ? $0.nodes : [] })
+    }
+
+    /// No time is announced, because the node's absence is no drill.
+    func reserveForRestart(acceptsPause: Bool) async -> String? {
+        await reserve(seconds: 0, acceptsPause: acceptsPause, without: leftOut(ofRestart: turns.withLock { $0.key }))
     }
 
     /// Makes this node the only one with a fault, until `release`.
     ///
     /// - Parameter seconds: for how long its absence is a drill.
     /// - Returns: why the cluster cannot do without it now; nil if it can.
-    func reserve(seconds: Int64, acceptsPause: Bool = false) async -> String? {
+    func reserve(seconds: Int64, acceptsPause: Bool = false, without absent: Set<NodeID> = []) async -> String? {
         guard acceptsPause || neighbours.withLock({ $0?.health })?.picture.isObserverDispensable == true else {
             return "Without node \(node.node), a group would have no majority"
         }
         guard !hasFault.exchange(true, ordering: .sequentiallyConsistent) else {
             return "Node \(node.node) has a fault already"
         }
-        guard let objection = await announce(seconds: seconds) else { return nil }
+        guard let objection = await announce(seconds: seconds, without: absent) else { return nil }
         await release(isUnused: true)
         return objection
     }
@@ -80,10 +98,10 @@ final class FaultNotices: Sendable {
     }
 
     /// - Returns: the first objection.
-    func announce(seconds: Int64) async -> String? {
+    func announce(seconds: Int64, without absent: Set<NodeID> = []) async -> String? {
         let request = Notice(seconds: seconds).encoded()
         var objections: [String] = []
-        for member in node.members.sorted() where member != node.node {
+        for member in node.members.sorted() where member != node.node && !absent.contains(member) {
             let answer = try? await node.ask(member, request, timeout: .seconds(3)) { try $0.string() }
             if answer != "" { objections.append("Node \(member) is not ready: \(answer ?? "no answer")") }
         }

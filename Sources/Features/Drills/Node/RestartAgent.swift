@@ -41,7 +41,7 @@ extension RestartQuestion: PeerRequest {
     }
 }
 
-/// A node's part in a restart in turn. It also reminds of a feature level that is kept down.
+/// A node's part in a restart in turn. It also tells the alarms of chores, and of a level that is kept down.
 final class RestartAgent: NodeService {
     typealias Restart = @Sendable (_ key: String) async -> Void
 
@@ -58,7 +58,7 @@ final class RestartAgent: NodeService {
     private static let delay = Duration.milliseconds(250)
 
     let node: NodeContext
-    private let notices: FaultNotices
+    let notices: FaultNotices
     private let services = Mutex<(health: (any HealthGateway)?, runners: RunnerRestarts?)>((nil, nil))
     private let serving = Mutex<Serving?>(nil)
     private let ownRunner = Mutex<OwnRunner?>(nil)
@@ -92,11 +92,17 @@ final class RestartAgent: NodeService {
     }
 
     func run() async {
+        var drills: [OpenDrill] = []
         while (try? await Task.sleep(for: .seconds(1))) != nil {
             let text = "The feature level is kept at \(node.groups.clusterLevel), so the upgrade is not finished."
             let isKept = node.groups.cluster.view.withLock { $0.keepsLevel }
             let finding = isKept ? AlarmKind.levelKept.finding(.warning, "cluster", text) : nil
-            services.withLock { $0.health }?.report(finding, by: AlarmKind.levelKept.rawValue)
+            let health = services.withLock { $0.health }
+            health?.report(finding, by: AlarmKind.levelKept.rawValue)
+            // The record outlasts this process, and an earlier release writes it too.
+            drills = (try? await OpenDrill.all(node.queries, .stale)) ?? drills
+            let now = node.clock.date.rawValue
+            health?.note(drills.first { $0.state == .running && $0.number("leaseEnd") > now }?.chore)
         }
     }
 
@@ -114,8 +120,8 @@ final class RestartAgent: NodeService {
     /// - Returns: nil if the member does not answer.
     func ask(_ member: NodeID, _ question: RestartQuestion) async -> RestartReport? {
         guard member != node.node else { return await answer(question) }
-        let timeout = Duration.seconds(question.checks ? InstalledCheck.seconds + 5 : question.restarts ? 15 : 3)
-        return try? await node.ask(member, question.encoded(), timeout: timeout) {
+        let seconds = question.checks ? InstalledCheck.seconds + 15 : question.restarts ? 15 : 3
+        return try? await node.ask(member, question.encoded(), timeout: .seconds(seconds)) {
             try JSONDecoder().decode(RestartReport.self, from: Data(try $0.byteArray()))
         }
     }
@@ -142,12 +148,17 @@ final class RestartAgent: NodeService {
                     report.isReplaced
                     ? try await InstalledCheck.run(program.path, on: node.folder.path) : report.running
             }
+            // Again at its turn, which may come much later. The check of an installed program includes this.
+            if question.restarts || question.checks && !report.isReplaced {
+                try await onOwnThread { try StartTrial.run(program.path) }
+            }
         } catch {
             report.objection = "\(error)"
         }
         guard let key = question.key else { return report }
+        notices.note(restart: key)
         runners?.note(restart: key, runner: question.runner)
-        if question.restarts, report.trouble == nil, program.restartKey != key {
+        if question.restarts, report.trouble == nil, report.objection == nil, program.restartKey != key {
             report.trouble = await restart(for: key, acceptsPause: question.acceptsPause)
         }
         return report
@@ -156,8 +167,7 @@ final class RestartAgent: NodeService {
     /// - Returns: why it does not restart now; nil if it does.
     private func restart(for key: String, acceptsPause: Bool) async -> String? {
         guard let restart = serving.withLock({ $0?.restart }) else { return "it is stopping" }
-        // No time is announced: a node that does not return is a real alarm.
-        if let obstacle = await notices.reserve(seconds: 0, acceptsPause: acceptsPause) { return obstacle }
+        if let obstacle = await notices.reserveForRestart(acceptsPause: acceptsPause) { return obstacle }
         Task {
             try? await Task.sleep(for: Self.delay)
             await restart(key)

@@ -32,9 +32,13 @@ final class RunFileKeeper: NodeService {
 
     func run() async {
         var reported: [Finding] = []
-        var pause = Self.interval
-        while (try? await Task.sleep(for: pause)) != nil {
+        var due = ContinuousClock.now + Self.interval
+        while (try? await Task.sleep(for: .seconds(2))) != nil {
             let start = ContinuousClock.now
+            // An upgrade ends this finding, which must not outlast it.
+            guard start >= due || reported.contains(where: { $0.kind == AlarmKind.runnerOutdated.rawValue }) else {
+                continue
+            }
             let isLeader = node.groups.views.contains { $0.group == ObjectUpkeep.home && $0.view.isLeader }
             do {
                 let found = isLeader ? try await movedHomes() + runnerFindings() : []
@@ -42,11 +46,11 @@ final class RunFileKeeper: NodeService {
                 for finding in reported where !found.contains(finding) { health?.report(nil, by: finding.id) }
                 for finding in found { health?.report(finding, by: finding.id) }
                 reported = found
-                if isLeader { try await deleteLeftovers() }
+                if isLeader, start >= due { try await deleteLeftovers() }
             } catch {
                 node.logger.debug("the files of runs cannot be checked now", metadata: ["error": "\(error)"])
             }
-            pause = min(max(Self.interval, (.now - start) * Self.restFactor), .seconds(300))
+            if start >= due { due = .now + min(max(Self.interval, (.now - start) * Self.restFactor), .seconds(300)) }
         }
     }
 
@@ -79,9 +83,7 @@ final class RunFileKeeper: NodeService {
         let version = node.configuration.version
         let nodes = health.withLock { $0 }?.picture.nodes ?? []
         // Runners are upgraded after the nodes.
-        guard !restarts.isInProgress, nodes.allSatisfy({ $0.heartbeat?.version ?? version == version }) else {
-            return []
-        }
+        guard nodes.allSatisfy({ $0.heartbeat?.version ?? version == version }) else { return [] }
         let old = all.compactMap { item in
             item.runner.release(before: version).map { "\(item.name) runs release \($0)" }
         }

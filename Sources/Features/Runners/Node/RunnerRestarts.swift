@@ -33,7 +33,5 @@ package final class RunnerRestarts: Sendable {
         order.withLock { $0.key == key && $0.turns[runner].map { .now > $0 + Self.patience } == true }
     }
 
-    var isInProgress: Bool { order.withLock { .now < $0.end } }
-
     func key(for runner: String) -> String? { order.withLock { $0.runner == runner && .now < $0.end ? $0.key : nil } }
 }

@@ -1,0 +1,25 @@
+import DrillsModel
+import Gateway
+import Health
+import Identifiers
+import StateMachine
+
+/// A drill or restart that is running, or whose effects are still to be seen to.
+struct OpenDrill {
+    let row: ViewRow
+
+    static func all(_ queries: any QueryGateway, _ consistency: ReadConsistency) async throws -> [OpenDrill] {
+        let filter = SearchFilter.compare(field: View.drill.position("isOpen"), .equal, values: [.integer(1)])
+        let request = SearchRequest(view: .drill, filter: filter)
+        return try await queries.search(request, consistency: consistency).rows.map(OpenDrill.init)
+    }
+
+    func number(_ field: String) -> Int64 { row.integer(field, of: .drill) ?? 0 }
+    func text(_ field: String) -> String { row.text(field, of: .drill) }
+
+    var key: Key { Key(number("drillKey")) }
+    var state: DrillState? { DrillState.allCases.first { $0.word == text("state") } }
+    /// Nil for a drill.
+    var purpose: RestartPlan.Purpose? { RestartPlan.Purpose(rawValue: text("scenario")) }
+    var chore: Chore { purpose == .upgrade ? .upgrade : .restart }
+}
