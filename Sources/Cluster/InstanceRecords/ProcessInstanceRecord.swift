@@ -67,6 +67,9 @@ public struct ProcessInstanceRecord: Hashable, Sendable {
     public var jointRecipient: String?
     /// Its requester. A called instance has that of its caller.
     public var startedBy: Party
+    /// It has the data types that its group had when it gave out this key. Set by a migration, or by a caller that keeps
+    /// older types.
+    public var typesKey: Key?
 
     @inlinable public init(
         key: Key = Key(0),
@@ -179,6 +182,7 @@ extension ProcessInstanceRecord: Record {
         try visitor.field("traceParent", &traceParent, since: 3)
         try visitor.field("recipient", &jointRecipient, since: 5)
         try startedBy.fields("startedBy", "startedByKey", &visitor)
+        try visitor.field("typesKey", &typesKey, since: 6)
     }
 }
 

@@ -245,6 +245,8 @@ extension CodingSamples {
         ("elementMigrated", ElementMigrated(key: key, elementID: text, name: "n")),
         ("compensationMigrated", CompensationMigrated(CompensationRecord(key: key, scopeKey: other, elementID: "e"))),
         ("elementMigrated-empty", ElementMigrated(key: key, elementID: "e")),
+        ("instanceMigrated-types", InstanceMigrated(key: key, definitionKey: other, time: 4, typesKey: other)),
+        ("elementMigrated-form", ElementMigrated(key: key, elementID: "e", formKey: other)),
         ("completedTaskMigrated", CompletedTaskMigrated(key: key, elementID: "e")),
         (
             "flowsMigrated",

@@ -1,6 +1,7 @@
 import BPMNModel
 import ChangeRules
 import JSON
+import JSONSchema
 import Records
 
 extension ChangeChecks {
@@ -8,6 +9,7 @@ extension ChangeChecks {
     func checkVariables(_ change: inout CheckedChange) throws {
         try checkHoistedVariables(&change)
         guard !change.target.typedVariables.isEmpty else { return }
+        let owner = dataTypes.takesLatestTypes(in: change.target) ? nil : change.instance.record
         for record in change.kept where record.kind.isFlowScope {
             guard let place = change.counterpart(of: record) else { continue }
             let known = change.instance.element(try change.source.place(of: record.elementID)).dataObjects
@@ -21,17 +23,33 @@ extension ChangeChecks {
                 guard let stored = try state.variable(name, scope: record.key, processInstance: change.instance.key)
                 else { continue }
                 do {
-                    try dataTypes.check(
-                        name,
-                        stored.value,
-                        against: [object],
-                        in: change.target,
-                        change.instance.record
-                    )
+                    try dataTypes.check(name, stored.value, against: [object], in: change.target, owner)
                 } catch let failure as StepFailure {
+                    if owner == nil, try isCompletedLater(stored.value, as: object, in: change) { continue }
                     change.violations.add(.variableType, name, failure.message)
                 }
             }
+        }
+    }
+
+    /// Whether a value only lacks properties that its type has come to require, and a user task is still to fill it in.
+    /// The type's older version may not allow setting them before the migration.
+    private func isCompletedLater(_ value: [UInt8], as object: DataObject, in change: CheckedChange) throws -> Bool {
+        let (instance, target) = (change.instance, change.target)
+        let latest = try dataTypes.versions(of: object.type, in: target, nil).taken
+        guard try dataTypes.versions(of: object.type, in: instance.process, instance.record).refused != nil,
+            let found = try dataTypes.misfit(of: value, asList: object.isList, among: latest[...]),
+            found.validation.violations.allSatisfy({ $0.rule == "required" })
+        else { return false }
+        let active = change.kept.compactMap { change.counterpart(of: $0) }
+        return try target.model.elements(aheadOf: active).sorted().contains { place in
+            let task = target.model.elements[place]
+            guard task.kind == .userTask else { return false }
+            var form: FileVersionRecord?
+            if let linked = task.form, case .literal(let id) = linked.link.id {
+                form = try state.newestFile(linked.kind, id, tenantID: instance.record.tenantID) { $0.deletedAt == nil }
+            }
+            return try dataTypes.variables(filledBy: task, with: form).contains(object.variable)
         }
     }
 

@@ -15,48 +15,6 @@ struct DataTypes: EnginePart, EmitsEvents, UsesTransaction, UsesVariables {
     /// A local variable with the names of the results that an element has kept, because they did not fit.
     private static var heldResults: String { "_heldResults" }
 
-    // MARK: Versions
-
-    /// The version that was the latest when an instance started, or when its definition was deployed if it was migrated
-    /// to a later one.
-    ///
-    /// - Parameter instance: nil for one that is about to start.
-    private func typeFile(_ type: String, in process: CompiledProcess, _ instance: ProcessInstanceRecord?) throws
-        -> FileVersionRecord?
-    {
-        let definition = process.definition
-        guard let name = TypeName(type) else { return nil }
-        guard let instance, name.version == nil else { return try state.typeFile(name, tenantID: definition.tenantID) }
-        var later = Int32.max
-        while let file = try state.newestFile(
-            nil,
-            name.fileName,
-            tenantID: definition.tenantID,
-            where: { $0.version < later && $0.imports != nil && $0.deletedAt.map { $0 > instance.startedAt } ?? true }
-        ) {
-            let arrival = try state.rows(TypeArrivalRecord.self).get(file.key)?.arrivalKey ?? Key(0)
-            if arrival < instance.key || file.deploymentKey <= definition.deploymentKey { return file }
-            later = file.version
-        }
-        return nil
-    }
-
-    /// The name of a type with that version. A type that is younger than the instance keeps its name, and so means the
-    /// latest.
-    func pinned(_ type: String, for instance: InstanceContext) throws -> String {
-        try typeFile(type, in: instance.process, instance.record)?.typeName?.description ?? type
-    }
-
-    /// The form key of a user task without a form: the newest of the type versions that its form is generated from.
-    func generatedFormKey(of active: ActiveElement) throws -> Key? {
-        guard active.element.userTask?.externalFormReference == nil else { return nil }
-        let instance = active.instance
-        return try active.element.formData.compactMap {
-            try typeFile($0.type, in: instance.process, instance.record)?.key
-        }
-        .max()
-    }
-
     // MARK: Checks
 
     func check(
@@ -68,21 +26,37 @@ struct DataTypes: EnginePart, EmitsEvents, UsesTransaction, UsesVariables {
     ) throws {
         for object in objects where object.variable.hasSameBytes(as: name) {
             if object.isOptional, value.elementsEqual("null".utf8) { continue }
-            guard let key = try typeFile(object.type, in: process, instance)?.key else {
+            let files = try versions(of: object.type, in: process, instance).taken
+            guard let key = files.last?.key else {
                 guard object.needsType else { continue }
                 throw StepFailure(type: .ioMapping, message: TypeName.absence(of: object.type), isMisfit: true)
             }
             let fit = TypeFit(type: key, isList: object.isList, value: value)
             if memory.dataTypes.recentFits.contains(fit) { continue }
-            let schema = try transaction.runtime(Engine.self).dataTypes.schema(key, in: state)
-            let validation = schema.validate(json: value, asList: object.isList)
-            charge(expressionSteps: validation.steps / 8)
-            guard validation.isValid else {
+            if let (schema, validation) = try misfit(of: value, asList: object.isList, among: files.suffix(1)) {
+                guard try files.count == 1 || misfit(of: value, asList: object.isList, among: files.dropLast()) != nil
+                else { continue }
                 let message = schema.refusal(of: "The variable '\(name.prefix(100))'", validation)
                 throw StepFailure(type: .ioMapping, message: message, isMisfit: true)
             }
             memory.dataTypes.recentFits = memory.dataTypes.recentFits.suffix(15) + [fit]
         }
+    }
+
+    /// Why the newest of these versions refuses a value; nil if any accepts it. An older one may: a new optional property
+    /// is compatible, although an open object could have that name with any value.
+    func misfit(of value: [UInt8], asList: Bool = false, among files: ArraySlice<FileVersionRecord>) throws
+        -> (schema: TypeSchema, validation: Validation)?
+    {
+        var newest: (TypeSchema, Validation)?
+        for file in files.reversed() {
+            let schema = try transaction.runtime(Engine.self).dataTypes.schema(file.key, in: state)
+            let validation = schema.validate(json: value, asList: asList)
+            charge(expressionSteps: validation.steps / 8)
+            if validation.isValid { return nil }
+            newest = newest ?? (schema, validation)
+        }
+        return newest
     }
 
     /// Checks the first variables of an instance.

@@ -61,6 +61,7 @@ extension RecordStore {
 final class DataTypeCache {
     private static let byteLimit = 256 << 20
     private var schemas: [Key: TypeSchema] = [:]
+    private var compatible: [[Key]: Bool] = [:]
     private var bytes = 0
 
     func schema(_ key: Key, in state: any GroupState) throws -> TypeSchema {
@@ -72,7 +73,15 @@ final class DataTypeCache {
         return schema
     }
 
-    func removeAll() { (schemas, bytes) = ([:], 0) }
+    /// Whether a version accepts all that an earlier one does.
+    func isCompatible(_ key: Key, with earlier: Key, in state: any GroupState) throws -> Bool {
+        if let known = compatible[[key, earlier]] { return known }
+        let holds = try schema(key, in: state).restrictions(since: schema(earlier, in: state)).isEmpty
+        compatible[[key, earlier]] = holds
+        return holds
+    }
+
+    func removeAll() { (schemas, compatible, bytes) = ([:], [:], 0) }
 }
 
 extension Transaction {

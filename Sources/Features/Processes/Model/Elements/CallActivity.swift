@@ -8,7 +8,11 @@ struct CallActivityBehavior: ElementBehavior {
             throw ExecutionFault("'\(active.element.id)' has no called element")
         }
         var active = active
-        let called = try calledProcess(definition, active: active, chain: chain, in: execution)
+        let (called, typesKey) = try execution.dataTypes.callee(
+            try calledProcess(definition, active: active, chain: chain, in: execution),
+            isLatest: definition.bindingType == .latest,
+            of: active.instance
+        )
         guard let start = called.model.noneStartEvent(of: 0) else {
             throw StepFailure(
                 type: .calledElement,
@@ -43,26 +47,23 @@ struct CallActivityBehavior: ElementBehavior {
         try execution.lifecycle.enterActivated(&active, waitsFor: child)
         try execution.triggers.openTriggers(triggers, for: active)
         let parent = active.instance.record
-        try execution.instances.createInstance(
-            ProcessInstanceRecord(
-                key: child,
-                definitionKey: called.definition.key,
-                parentInstanceKey: parent.key,
-                parentElementInstanceKey: active.key,
-                rootInstanceKey: parent.rootInstanceKey,
-                state: .active,
-                startedAt: execution.now,
-                tenantID: parent.tenantID,
-                tags: parent.tags,
-                businessID: businessID,
-                depth: depth,
-                awaitedVariables: [],
-                startedBy: parent.startedBy
-            ),
-            process: called,
-            variables: variables,
-            starts: [start]
+        var record = ProcessInstanceRecord(
+            key: child,
+            definitionKey: called.definition.key,
+            parentInstanceKey: parent.key,
+            parentElementInstanceKey: active.key,
+            rootInstanceKey: parent.rootInstanceKey,
+            state: .active,
+            startedAt: execution.now,
+            tenantID: parent.tenantID,
+            tags: parent.tags,
+            businessID: businessID,
+            depth: depth,
+            awaitedVariables: [],
+            startedBy: parent.startedBy
         )
+        record.typesKey = typesKey
+        try execution.instances.createInstance(record, process: called, variables: variables, starts: [start])
     }
 
     private func businessID(

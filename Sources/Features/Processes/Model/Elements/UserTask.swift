@@ -32,6 +32,27 @@ struct UserTaskBehavior: ElementBehavior {
         try create(task, at: try execution.located(key), in: execution)
     }
 
+    /// Gives an open task the form for the types that its instance was migrated to. The old one may lack a field that
+    /// they require.
+    func renewForm(of key: Key, in execution: Execution) throws {
+        let active = try execution.located(key)
+        guard let task = try execution.state.awaitedUserTask(of: active.record), task.formKey != nil else { return }
+        do {
+            let form = try formKey(of: active, chain: try execution.scopeChain(active.record), in: execution)
+            guard let form, form != task.formKey else { return }
+            try execution.emit(ElementMigrated(key: key, elementID: task.elementID, name: task.name, formKey: form))
+        } catch let failure as StepFailure {
+            throw Rejection(.invalidState, "The user task '\(active.element.id)' has no form. \(failure.message)")
+        }
+    }
+
+    private func formKey(of active: ActiveElement, chain: [Key], in execution: Execution) throws -> Key? {
+        guard let form = active.element.form else { return try execution.dataTypes.generatedFormKey(of: active) }
+        let bound = try execution.linkedResources
+            .resource(form.kind, form.link, for: active, chain: chain, failure: .formNotFound)
+        return try execution.dataTypes.form(bound, at: active).key
+    }
+
     private func prepareWithForm(
         _ definition: UserTaskDefinition,
         active: ActiveElement,
@@ -39,11 +60,7 @@ struct UserTaskBehavior: ElementBehavior {
         in execution: Execution
     ) throws -> UserTaskRecord {
         var task = try prepare(definition, active: active, chain: chain, in: execution)
-        task.formKey = try active.element.form.map {
-            try execution.linkedResources.resource($0.kind, $0.link, for: active, chain: chain, failure: .formNotFound)
-                .key
-        }
-        if task.formKey == nil { task.formKey = try execution.dataTypes.generatedFormKey(of: active) }
+        task.formKey = try formKey(of: active, chain: chain, in: execution)
         task.candidateRoles = try execution.expressions.evaluateNames(
             active.element[extension: "assignment"]?.expression("candidateRoles"),
             "the candidate roles",

@@ -39,6 +39,8 @@ final class CompiledProcess {
     let cleanupPlan: CleanupPlan?
     /// The names that have a type in some scope.
     let typedVariables: Set<TextID>
+    /// The types that it names without a version, sorted.
+    let typeNames: [String]
     /// By the id of the element.
     let jobPolicies: [TextID: JobPolicy]
     /// The names that the first variables of an instance cannot have.
@@ -70,6 +72,7 @@ final class CompiledProcess {
         self.regions = RegionPlan(model)
         self.cleanupPlan = CleanupPlan(model)
         self.typedVariables = Set(model.typeUses.map { TextID($0.object.variable) })
+        self.typeNames = Set(model.typeUses.map(\.object.type).filter { !$0.contains("@") }).sorted()
         let policies = model.elements.compactMap { element in element.job?.policy.map { (TextID(element.id), $0) } }
         self.jobPolicies = Dictionary(policies) { first, _ in first }
         var compensable: Set<Int> = []

@@ -19,12 +19,15 @@ package struct InstanceMigrated: EventKind, FieldCoded {
     package var time: GroupTime = 0
     /// Set if the instance counts for several processes from now on.
     package var recipient: String?
+    /// Set if it gets the latest data types.
+    package var typesKey: Key?
 
     package mutating func fields<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {
         try visitor.field("processInstanceKey", &key)
         try visitor.field("processDefinitionKey", &definitionKey)
         try visitor.field("time", &time)
         try visitor.field("recipient", &recipient, since: 5)
+        try visitor.field("typesKey", &typesKey, since: 6)
     }
 
     package func apply(to state: any GroupState) throws {
@@ -32,6 +35,7 @@ package struct InstanceMigrated: EventKind, FieldCoded {
             instance.definitionKey = definitionKey
             instance.migratedAt = time
             if let recipient { instance.jointRecipient = recipient }
+            if let typesKey { instance.typesKey = typesKey }
         }
     }
 }
@@ -44,11 +48,14 @@ package struct ElementMigrated: EventKind, FieldCoded {
     package var key = Key(0)
     package var elementID = ""
     package var name: String?
+    /// Set if its user task gets the form for newer data types.
+    package var formKey: Key?
 
     package mutating func fields<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {
         try visitor.field("elementInstanceKey", &key)
         try visitor.field("elementId", &elementID)
         try visitor.field("elementName", &name)
+        try visitor.field("formKey", &formKey, since: 6)
     }
 
     package func apply(to state: any GroupState) throws {
@@ -68,6 +75,7 @@ package struct ElementMigrated: EventKind, FieldCoded {
         try state.rows(UserTaskRecord.self).update(work) { task in
             task.elementID = elementID
             task.name = name
+            if let formKey { task.formKey = formKey }
         }
         guard let listener = try state.userTaskChange(of: key)?.jobKey else { return }
         try state.rows(JobRecord.self).update(listener) { $0.elementID = elementID }

@@ -3,7 +3,8 @@ import Records
 
 /// Moves an instance to another definition.
 struct Migrations: EnginePart, EmitsEvents, QueuesSteps, UsesTransaction, CallsBehaviors, UsesCompensations,
-    UsesMessageWaits, UsesModifications, UsesNodeOverrides, UsesPlacements, UsesRegions, UsesRuntimeInstructions,
+    UsesDataTypes, UsesMessageWaits, UsesModifications, UsesNodeOverrides, UsesPlacements, UsesRegions,
+    UsesRuntimeInstructions,
     UsesSlots, UsesTriggers
 {
     let core: Core<Self>
@@ -46,8 +47,12 @@ struct Migrations: EnginePart, EmitsEvents, QueuesSteps, UsesTransaction, CallsB
         let definition = plan.target.definition
         try layOut(plan.target)
         let recipient = jointRecipient(of: instance, and: definition)
-        try emit(InstanceMigrated(key: instance.key, definitionKey: definition.key, time: now, recipient: recipient))
+        var event = InstanceMigrated(key: instance.key, definitionKey: definition.key, time: now, recipient: recipient)
+        if dataTypes.takesLatestTypes(in: plan.target) { event.typesKey = newKey() }
+        let renewsForms = try event.typesKey != nil && dataTypes.hasOlderTypes(instance)
+        try emit(event)
         var record = instance.record
+        record.typesKey = event.typesKey ?? record.typesKey
         record.jointRecipient = recipient
         record.definitionKey = definition.key
         record.migratedAt = now
@@ -56,6 +61,7 @@ struct Migrations: EnginePart, EmitsEvents, QueuesSteps, UsesTransaction, CallsB
         for record in records {
             try migrateFlows(of: record, from: instance, by: plan)
             try migrate(record, from: instance, by: plan)
+            if renewsForms, record.kind == .userTask { try UserTaskBehavior().renewForm(of: record.key, in: execution) }
             try self.compensations.migrateCompensations(in: record.key, by: compensations)
         }
         try runtimeInstructions.migrateInstructions(of: instance, by: plan)

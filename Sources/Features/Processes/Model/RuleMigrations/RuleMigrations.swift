@@ -6,7 +6,7 @@ import Records
 /// Migrates many instances by rules. Each is matched, checked, authorized and migrated in one transaction, so none is
 /// ever suspended and the condition sees the state that is migrated.
 struct RuleMigrations: EnginePart, EmitsEvents, UsesTransaction, UsesBatchOperations, UsesChangeCache, UsesChangeChecks,
-    UsesExpressions, UsesInstanceAuthorization, UsesModelChanges, UsesTransfers
+    UsesDataTypes, UsesExpressions, UsesInstanceAuthorization, UsesModelChanges, UsesTransfers
 {
     let core: Core<Self>
 
@@ -113,7 +113,7 @@ struct RuleMigrations: EnginePart, EmitsEvents, UsesTransaction, UsesBatchOperat
             return verdict.with(.overlapping, "OVERLAP: rules \(first + 1) and \(place + 1) both match")
         }
         guard let place = verdict.rule else { return verdict }
-        if migration.rules[Int(place)].definitionKey == record.definitionKey {
+        if migration.rules[Int(place)].definitionKey == record.definitionKey, try !dataTypes.hasOlderTypes(instance) {
             return MigrationVerdict(key: key, outcome: .unmatched)
         }
         guard instance.process.definition.isPrivate else { return verdict.with(.migrated, nil) }

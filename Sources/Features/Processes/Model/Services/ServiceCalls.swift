@@ -175,8 +175,10 @@ extension ServiceNodes {
         at active: ActiveElement
     ) throws -> () throws -> Void {
         let parent = active.instance.record
-        let called = try latestDefinition(processID: processID, tenantID: parent.tenantID).map { try process($0.key) }
-        guard let called, let start = called.model.noneStartEvent(of: 0) else {
+        let found = try latestDefinition(processID: processID, tenantID: parent.tenantID).map {
+            try dataTypes.callee(try process($0.key), isLatest: true, of: active.instance)
+        }
+        guard let (called, typesKey) = found, let start = called.model.noneStartEvent(of: 0) else {
             let message = "The provider needs a deployed process '\(processID.prefix(200))' with a none start event"
             throw StepFailure.service("NO_SERVICE", message + ". Deploy it, then resolve the incident")
         }
@@ -186,7 +188,8 @@ extension ServiceNodes {
         }
         let variables = try mappings.withInputs(inputs, of: called, named: [], runZone: expressions.zoneOfRun(parent))
         return {
-            let child = parent.child(self.newKey(), of: called.definition.key, calledBy: active.key, at: self.now)
+            var child = parent.child(self.newKey(), of: called.definition.key, calledBy: active.key, at: self.now)
+            child.typesKey = typesKey
             try self.emit(ElementWaits(key: active.key, target: child.key))
             try self.instances.createInstance(child, process: called, variables: variables, starts: [start])
         }

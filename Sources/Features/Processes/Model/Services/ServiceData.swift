@@ -2,6 +2,7 @@ import BPMNModel
 import FEEL
 import Identifiers
 import JSON
+import JSONSchema
 import Records
 import ServiceDescriptions
 
@@ -165,15 +166,12 @@ struct ServiceData: EnginePart, UsesTransaction, UsesDataTypes, UsesNodeOverride
                 return "The \(noun) '\(port.name)' must have the type \(port.type.rawValue), but is \(got)"
             }
             guard let schema = port.schema, let json, !value.isNull else { continue }
-            do {
-                try transaction.requireFit(
-                    json,
-                    type: try dataTypes.pinned(schema, for: instance),
-                    tenantID: instance.record.tenantID,
-                    subject: "The \(noun) '\(port.name)'"
-                )
-            } catch let rejection as Rejection {
-                return rejection.reason
+            var files = try dataTypes.versions(of: schema, in: instance.process, instance.record).taken
+            // The type may be younger than the instance.
+            if files.isEmpty { files = try dataTypes.versions(of: schema, in: instance.process, nil).taken }
+            guard !files.isEmpty else { return TypeName.absence(of: schema) }
+            if let (type, validation) = try dataTypes.misfit(of: json, among: files[...]) {
+                return type.refusal(of: "The \(noun) '\(port.name)'", validation)
             }
         }
         return nil
