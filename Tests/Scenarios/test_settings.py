@@ -203,10 +203,14 @@ class SingleServer(unittest.TestCase):
         delivery = wait_for("a delivery", lambda: [request for request in receiver.requests if "instance" in request.event["type"]])[0]
         self.assertEqual({name: delivery.headers[name] for name in headers}, {name: f"value of {name}" for name in headers})
 
-        site.cli("settings", "unset", "alarms")
         file.write_text(old)
         site.serve(1, *options)
-        self.assertRegex(unreadable()[0], f"secret 's0' .* and {len(names) - 2} more")
+        self.assertRegex(unreadable()[0], f"setting 'alarms', .*secret 's0' .* and {len(names) - 1} more")
+        self.assertIn("runs without 'alarms'", site.cli("settings").stdout)
+        site.write_channel(type="syslog", match=["test"])
+        site.cli("settings", "set", "alarms", "alarms.json")
+        self.assertEqual(site.in_force("alarms"), {1: ("(encrypted)", "cluster", False)})
+        self.assertNotIn("alarms", unreadable()[0])
 
 
 class Cluster(unittest.TestCase):
