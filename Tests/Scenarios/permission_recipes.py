@@ -283,6 +283,7 @@ def leased_job(site, _):
 
 PROFILE = {"address": "sample", "host": "sample", "types": ["thalweg:lock"], "disks": [{"folder": "/a", "id": "a"}]}
 simple("/runners/profile", body={"profile": PROFILE})
+simple(r"/disks/\{id}/stamps", "a")
 
 
 @recipe(r"/runners/\{name}/home")

@@ -4,6 +4,7 @@ import hashlib
 import json
 import os
 import random
+import shutil
 import subprocess
 import unittest
 
@@ -11,6 +12,7 @@ from harness import SEED, start_thalweg, temporary_folder, wait_for
 from webdav import basic
 
 OWN = "/thalweg/v1"
+MARKS = {".thalweg-disk", ".thalweg-stamps"}
 
 
 def write(path, content="=text"):
@@ -102,7 +104,7 @@ class HomeTests(PlacementCase):
 
         for text, (export, allowed) in zip(texts, runs):
             self.assertEqual((self.result(export)["output"], self.result(allowed)["output"]), ("old" + text, "1"))
-        self.assertEqual([os.listdir(runner.folder) for runner in others], [[".thalweg-disk"]] * 2)
+        self.assertEqual([set(os.listdir(runner.folder)) for runner in others], [MARKS] * 2)
         self.assertIn("forwarded", (self.thalweg.root / "runners.log").read_text())
         self.assertEqual(self.result(self.start("listing"))["files"], [])
         run = self.start("forbidden")
@@ -221,6 +223,23 @@ class HomeTests(PlacementCase):
 
         self.assertEqual((self.result(run)["content"], mark.read_text()), ("current", before))
 
+    def test_a_copy_of_a_disk_counts_as_another_and_a_shared_disk_as_the_same(self):
+        if subprocess.run(["unshare", "--uts", "true"], check=False).returncode != 0:
+            self.skipTest("needs the privilege to name a host")
+        self.serve()
+        first = Runner(self, "--lease", "6s")
+
+        def disk(host, folder):
+            prefix = ["unshare", "--uts", "sh", "-c", 'hostname "$0" && exec "$@"', host]
+            Runner(self, folder=folder, prefix=prefix).kill()
+            return (folder / ".thalweg-disk").read_text()
+
+        mark = (first.folder / ".thalweg-disk").read_text()
+        copy = shutil.copytree(first.folder, temporary_folder(self.addCleanup) / "copy")
+        self.assertEqual(disk("neighbour", first.folder), mark)
+        self.assertNotEqual(disk("clone", copy).split()[0], mark.split()[0])
+        self.assertEqual((first.folder / ".thalweg-disk").read_text(), mark)
+
     def test_a_dropped_file_is_read_where_it_is_or_taken_into_the_cluster(self):
         if subprocess.run(["unshare", "--mount", "true"], check=False).returncode != 0:
             self.skipTest("needs the privilege to mount")
@@ -298,7 +317,7 @@ class WorkFileTests(PlacementCase):
         wait_for("the deletion", lambda: not self.api.call("GET", places[0])["items"])
         gates[1]()
         self.assertEqual(self.result(runs["two"])["content"], "TWO")
-        self.assertEqual(os.listdir(runner.folder), [".thalweg-disk"])
+        self.assertEqual(set(os.listdir(runner.folder)), MARKS)
         self.deploy("twice", {"id": "last", "shell": {"script": "touch a b", "outputFiles": dict.fromkeys("ab", "work://c")}})
         run = self.start("twice")
         self.assertIn("saves two files as 'work://c'", wait_for("the incident", lambda: self.incidents(run))[0]["errorMessage"])

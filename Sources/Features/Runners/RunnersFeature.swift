@@ -24,7 +24,7 @@ package struct RunnersFeature: Feature {
             ViewRule(.lock) { $0.all(if: $0.access.allows(.readInstance)) },
             ViewRule(.connection) { $0.access.allows(.updateSystem) ? [] : $0.granted(.listConnection, on: "name") },
         ]
-            + [View.runner, .folderBinding].map { view in
+            + [View.runner, .runnerProfile, .folderBinding].map { view in
                 ViewRule(
                     view,
                     scope: { viewer, _, _ in viewer.all(if: viewer.access.belongs(to: defaultTenantID)) },

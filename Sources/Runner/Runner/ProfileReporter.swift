@@ -9,6 +9,10 @@ import Synchronization
 final class ProfileReporter: Sendable {
     private struct State {
         var marks: [String: DiskMark] = [:]
+        /// The marks that were compared with the cluster's stamps, by folder.
+        var checked: [String: String] = [:]
+        /// The ids that folders have only because they are copies, and that this runner may not replace.
+        var copied: [String: String] = [:]
         var types: [String]
         var isPaused = false
         /// The address that the cluster knows.
@@ -19,6 +23,7 @@ final class ProfileReporter: Sendable {
     private let host = SystemInfo.hostName()
     private let arguments: [String]
     private let folders: [(tenant: String?, path: String)]
+    private let witness: DiskWitness
     private let state: Mutex<State>
 
     /// Marks the folders, so it blocks.
@@ -28,6 +33,7 @@ final class ProfileReporter: Sendable {
         folders = RunnerSettings.entries(settings.folders).map {
             ($0.tenant, AllowedFolders.plain($0.value))
         }
+        witness = DiskWitness(host: host, arguments: arguments, connection: connection)
         state = Mutex(State(types: settings.kinds.flatMap(settings.jobTypes(of:))))
         readMarks(in: folders.map(\.path))
     }
@@ -52,10 +58,17 @@ final class ProfileReporter: Sendable {
     }
 
     func report(isEnding: Bool = false) async throws {
+        try await separateCopies()
         let current = state.withLock { $0 }
+        let stamps = try await onOwnThread { [witness] in
+            current.marks.keys.reduce(into: [String: DiskStamp]()) {
+                $0[$1] = witness.currentStamp(in: $1, isEnding: isEnding)
+            }
+        }
         let disks = folders.map { folder in
             var disk = JSONFields(texts: [
                 "tenantId": folder.tenant, "folder": folder.path, "id": current.marks[folder.path]?.id,
+                "stamp": stamps[folder.path]?.name,
             ])
             disk["since"] = current.marks[folder.path].map { .integer($0.since) }
             return disk.value
@@ -82,10 +95,25 @@ final class ProfileReporter: Sendable {
         }
     }
 
+    private func separateCopies() async throws {
+        let unchecked = state.withLock { state in state.marks.filter { state.checked[$0.key] != $0.value.id } }
+        for (path, mark) in unchecked {
+            if try await witness.isCopy(path, of: mark.id) {
+                Console.note("\(TerminalText.sanitized(path)) is a copy of disk \(mark.id), and counts as a new disk")
+                state.withLock { $0.copied[path] = mark.id }
+                try await onOwnThread {
+                    try? mark.replace(in: path)
+                    self.readMarks(in: [path])
+                }
+            }
+            state.withLock { $0.checked[path] = mark.id }
+        }
+    }
+
     private func readMarks(in paths: [String]) {
         for path in Set(paths) {
             let mark = DiskMark(in: path, former: state.withLock { $0.marks[path] })
-            state.withLock { $0.marks[path] = mark }
+            state.withLock { $0.marks[path] = mark?.id == $0.copied[path] ? nil : mark }
         }
     }
 

@@ -23,6 +23,16 @@ enum JobPlacementRoutes {
             handler: report
         ),
         Route(
+            .GET,
+            "/thalweg/v1/disks/{id}/stamps",
+            "List what runners have last written to a disk, to tell it from a copy",
+            needs: RunnerRoutes.holder,
+            audit: .job.readOnly,
+            gives: ["items": [["stamp": .text, "isRunning": .boolean]]],
+            note: "For runners",
+            handler: stamps
+        ),
+        Route(
             .POST,
             "/thalweg/v1/jobs/{jobKey}/placement",
             "Ask which runner is to do a job",
@@ -84,6 +94,19 @@ enum JobPlacementRoutes {
             isEnding: try body.bool("isEnding") ?? false
         )
         return try await call.asNode.perform(Command(command))
+    }
+
+    @Sendable
+    private static func stamps(_ call: Call) async throws -> Response {
+        let disk = Call.unescaped(call.parameter.utf8)
+        var items: [JSONValue] = []
+        // Whoever knows a disk's random id has read it there.
+        try await call.seeingAll.forEachRow(of: .runnerProfile, .all([])) { row in
+            items += RunnerProfile.stamps(on: disk, of: row, now: SystemClock.now).map {
+                JSONValue(members: ["stamp": .string($0.name), "isRunning": .bool($0.isRunning)])
+            }
+        }
+        return .json(JSONValue(members: ["items": .array(items)]))
     }
 
     /// Without the job types that the caller may not activate. Jobs that were forwarded to it would wait for ever.

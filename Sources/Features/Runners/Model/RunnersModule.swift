@@ -11,7 +11,7 @@ extension Module {
             JobLogRecord.self, ConnectionRecord.self, LockRecord.self, RunnerRecord.self, ProfileRecord.self,
             FolderBinding.self,
         ],
-        views: [.jobLog, .connection, .lock, .runner, .folderBinding],
+        views: [.jobLog, .connection, .lock, .runner, .runnerProfile, .folderBinding],
         events: [
             JobLogAdded.self, JobLogDropped.self, ConnectionSaved.self, ConnectionRemoved.self, LockTaken.self,
             LockFreed.self, RunnerSaved.self, RunnerRemoved.self, ProfileSaved.self, ProfileRemoved.self,

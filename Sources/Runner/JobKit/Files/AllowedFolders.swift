@@ -104,7 +104,7 @@ package struct AllowedFolders: Sendable {
                 "The path \(quoted(path)) is not in a folder that this runner allows. Start it with --allow-folder"
             )
         }
-        guard names.last != DiskMark.fileName else {
+        guard !names.contains(where: DiskMark.isReserved) else {
             throw JobFailure.notAllowed("\(quoted(path)) is the runner's mark of its disk. Use another name")
         }
         let (folder, below) = ("/" + root.joined(separator: "/"), Array(names.dropFirst(root.count)))
@@ -178,7 +178,7 @@ package struct FilePlace: Sendable {
                     (String(cString: $0), String(validatingCString: $0) != nil)
                 }
             }
-            guard name != ".", name != "..", name != DiskMark.fileName, isWanted(name) else { continue }
+            guard name != ".", name != "..", !DiskMark.isReserved(name), isWanted(name) else { continue }
             guard isText else {
                 throw JobFailure.badContent("The name \(quoted(name)) in \(quoted(path)) is not UTF-8. Rename it")
             }

@@ -2,8 +2,9 @@ import Glibc
 import ProcessKit
 import StorageFiles
 
-/// The random id in a hidden file of an allowed folder. Runners that read the same id share a disk. The file's third
-/// word says that tenants have been kept apart there since it was written.
+/// The random id in a hidden file of an allowed folder. Runners that read the same id, and see each other's
+/// ``DiskStamp``s, share a disk. The file's third word says that tenants have been kept apart there since it was
+/// written.
 package struct DiskMark: Equatable, Sendable {
     package static let fileName = ".thalweg-disk"
     private static let sampledEntries = 1_000
@@ -32,6 +33,22 @@ package struct DiskMark: Equatable, Sendable {
         if words.count < 3 { try? Self.draft(of: path, id: id, since: since).commit() }
     }
 
+    /// Whether the runner keeps something of its own under this name.
+    static func isReserved(_ name: some StringProtocol) -> Bool { name == fileName || name == DiskStamp.folderName }
+
+    /// Gives a copy of a disk an id of its own, unless another runner has just done so. Blocks.
+    package func replace(in folder: String) throws {
+        var facts = stat()
+        let path = "\(folder)/\(Self.fileName)"
+        guard DiskMark(in: folder, former: nil)?.id == id, stat(path, &facts) == 0 else { return }
+        let draft = try Self.draft(of: path, id: Self.newID(), since: time(nil))
+        // It tells which files are from before tenants were kept apart.
+        futimens(draft.descriptor, [facts.st_atim, facts.st_mtim])
+        try draft.commit()
+    }
+
+    private static func newID() -> String { String(UInt64.random(in: 1 << 63 ... .max), radix: 16) }
+
     private static func draft(of path: String, id: String, since: Int) throws -> FileReplacement {
         let draft = try FileReplacement(of: path, mode: 0o644)
         // Runners on a shared disk may be other users.
@@ -46,7 +63,7 @@ package struct DiskMark: Equatable, Sendable {
                 var facts = stat()
                 return lstat("\(folder)/\(name)", &facts) == 0 ? facts.st_mtim.tv_sec : nil
             }
-        let id = former?.id ?? String(UInt64.random(in: 1 << 63 ... .max), radix: 16)
+        let id = former?.id ?? newID()
         let draft = try draft(of: path, id: id, since: former?.since ?? times.min() ?? time(nil))
         // Some shares have no hard links. If two runners race there, the loser reads the other id before its next job.
         do { _ = try draft.commitIfAbsent() } catch { try draft.commit() }

@@ -298,7 +298,9 @@ def walk_as_runner():
 def walk_placement(job):
     key, lease = job["jobKey"], {"jobLeaseToken": job["jobLeaseToken"]}
     profile = {"address": "sample", "host": "sample", "types": ["thalweg:lock"], "disks": [{"folder": "/a", "id": "a"}]}
+    profile["disks"][0]["stamp"] = "a-b-1"
     step("POST /thalweg/v1/runners/profile", {"profile": profile})
+    step("GET /thalweg/v1/disks/{id}/stamps", id="a")
     step("POST /thalweg/v1/jobs/{jobKey}/placement", lease | {"address": "sample"}, jobKey=key)
     name = "PUT /thalweg/v1/jobs/{jobKey}/files/{name}"
     stored = session.put(f"{URL}/thalweg/v1/jobs/{key}/files/a", params=lease, json={"a": 1}, timeout=60)

@@ -54,6 +54,30 @@ struct ProfileRecord: Record, Hashable {
     }
 }
 
+extension View {
+    package static let runnerProfile = View(
+        "runnerProfile",
+        "runner profile",
+        of: ProfileRecord.table,
+        [
+            ViewField("profileKey", .key), ViewField("profile", .json), ViewField("hasEnded", .boolean),
+            ViewField("seenAt", .date),
+        ],
+        isAllInFirstGroup: true
+    )
+}
+
+extension RunnerProfile {
+    /// The stamps that a row of `View.runnerProfile` has left on a disk.
+    package static func stamps(on disk: String, of row: ViewRow, now: GroupTime) -> [(name: String, isRunning: Bool)] {
+        let view = View.runnerProfile
+        let silence = now.rawValue - (row.integer("seenAt", of: view) ?? 0)
+        let isRunning = row.integer("hasEnded", of: view) == 0 && silence < ProfileRecord.doubtTime
+        let disks = RunnerProfile(json: Array(row.text("profile", of: view).utf8))?.disks ?? []
+        return disks.filter { $0.id == disk }.compactMap(\.stamp).map { ($0, isRunning) }
+    }
+}
+
 struct ProfileSaved: ReplacesRow {
     static let number: UInt64 = 1_692
     var row: ProfileRecord

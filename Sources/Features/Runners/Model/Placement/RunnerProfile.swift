@@ -14,6 +14,8 @@ package struct RunnerProfile: Hashable, Sendable {
         var since: Int64 = 0
         /// Whether relative paths lead here.
         var isDefault = false
+        /// The name of the last file by which the runner has shown that it writes there.
+        var stamp: String?
     }
 
     /// Stands for a working directory outside the allowed folders, which only its machine has. A runner that asks
@@ -54,7 +56,8 @@ extension RunnerProfile {
                 tenantID: disk["tenantId"]?.stringValue,
                 folder: disk["folder"]?.stringValue ?? "",
                 id: disk["id"]?.stringValue,
-                since: disk["since"]?.int64Value ?? 0
+                since: disk["since"]?.int64Value ?? 0,
+                stamp: disk["stamp"]?.stringValue
             )
         }
     }
