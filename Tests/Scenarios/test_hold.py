@@ -5,6 +5,7 @@ import hmac
 import json
 import re
 import secrets
+import shutil
 import sqlite3
 import time
 import unittest
@@ -97,8 +98,7 @@ class RestoredCopies(unittest.TestCase):
                 copy.run("restore", "--from", str(source), "--data", str(data))
         said = self.restore(copy, "--trial")
         self.assertIn("This is a trial", said)
-        self.assertIn(f"--backup-dir {self.backups}", said)
-        self.assertNotIn(f"{self.backups}: not part of the backup", said)
+        self.assertNotRegex(said + (copy.root / "node1/thalweg.env").read_text(), "--backup-|--alarms")
         self.assertNotEqual(re.search(r"--port (\d+)", said)[1], str(original.http_ports[1]))
         file.parent.mkdir(exist_ok=True)
         file.write_text("1")
@@ -138,19 +138,21 @@ class RestoredCopies(unittest.TestCase):
         backup = json.loads(original.cli("backup", "--json").stdout)["path"]
         wait_for("the heartbeat", self.heartbeats)
         first = self.server()
-        self.restore(first)
-        wait_for_cause(first.boot().api, "ORIGINAL_RUNS")
-        self.assertEqual(activate(first.api), [])
         original.stop()
-        self.assertEqual(len(activate(first.api, wait=60_000)), 1)
+        said = self.restore(first)
+        self.assertIn(f"--backup-dir {self.backups}", said)
+        self.assertNotIn(f"{self.backups}: not part of the backup", said)
+        self.assertEqual(len(activate(first.boot().api, wait=60_000)), 1)
 
-        # The original was only restarted.
+        # The original was only restarted. Its next stop does not set the copy to work again.
         original.restart_node(1)
         first.api.call(*START)
         wait_for_cause(first.api, "ORIGINAL_RUNS")
         self.assertEqual((activate(first.api), cause(original.api)), ([], None))
         original.stop()
-        self.assertEqual(len(activate(first.api, wait=60_000)), 1)
+        self.assertEqual(activate(first.api, wait=2_500), [])
+        first.cli("hold", "lift")
+        self.assertEqual(len(activate(first.api)), 1)
 
         wait_for("the copy's heartbeat", self.heartbeats)
         first.kill()
@@ -165,6 +167,27 @@ class RestoredCopies(unittest.TestCase):
         wait_for_cause(second.api, "ORIGINAL_RUNS")
         wait_for_alarm(second.api)
         self.assertIsNone(cause(first.api))
+
+    def test_a_clone_is_held_until_its_original_has_stopped_and_an_operator_lifts_that(self):
+        original, clone = self.original(), self.server()
+        original.cli("backup")
+        original.kill()
+        shutil.copytree(original.root / "node1", clone.root / "node1")
+        original.restart_node(1)
+        self.assertEqual(len(activate(original.api)), 1)
+        beat = (own := self.backups / "heartbeats" / self.heartbeats()[0]).read_bytes()
+        wait_for("a beat", lambda: own.read_bytes() != beat)
+
+        self.assertEqual(activate(clone.boot().api), [])
+        wait_for_cause(clone.api, "ORIGINAL_RUNS")
+        self.assertEqual((clone.api.send("POST", BACKUPS, {})[0], cause(original.api)), (409, None))
+        self.assertIn("Stop one of the two", clone.cli("hold", "lift", check=False).stderr)
+        clone.stop()
+        original.stop()
+        clone.restart_node(1)
+        self.assertEqual(cause(clone.api), "ORIGINAL_RUNS")
+        clone.cli("hold", "lift")
+        self.assertEqual(len(activate(clone.api)), 1)
 
     def test_a_copy_that_was_working_pages_and_can_retire_its_original(self):
         notices = Receiver(self.addCleanup)

@@ -9,6 +9,7 @@ package struct HoldRecord: Hashable, Sendable {
         case starting = 1
         /// It is not known yet whether the server that took the backup still runs.
         case restored = 2
+        /// This restored or cloned cluster has seen its original running.
         case originalRuns = 3
         case trial = 4
         case takenOver = 5
@@ -46,7 +47,7 @@ package struct HoldRecord: Hashable, Sendable {
     private var rank: (Int64, UInt8, Int) { (revision, cause?.rawValue ?? 0, isProvisional ? 0 : 1) }
 
     /// Whether the original's heartbeats decide on the hold.
-    package var watchesOriginal: Bool { cause == nil ? isProvisional : cause == .restored || cause == .originalRuns }
+    package var watchesOriginal: Bool { cause == nil ? isProvisional : cause == .restored }
 
     package mutating func note(_ verdict: OriginalWatch.Verdict) {
         guard watchesOriginal else { return }
@@ -60,6 +61,13 @@ package struct HoldRecord: Hashable, Sendable {
             isProvisional = true
             change(to: nil)
         }
+    }
+
+    /// Holds a cluster that runs beside another with its identity. It may have been working, and so pages somebody.
+    package mutating func noteClone() {
+        guard cause == nil else { return }
+        isProvisional = true
+        change(to: .originalRuns)
     }
 
     /// - Parameter epoch: that of the site that has taken over; nil if the news does not tell.
@@ -76,14 +84,15 @@ package struct HoldRecord: Hashable, Sendable {
     }
 
     /// A trial must not stop production, nor must a copy that was replaced itself.
-    package var mayRetireOriginal: Bool { originalID != nil && (cause == nil || watchesOriginal) }
+    package var mayRetireOriginal: Bool { originalID != nil && [nil, .restored, .originalRuns].contains(cause) }
 
     /// - Parameter isWatched: whether the node that reads the original's heartbeats is running.
     package func announcement(isWatched: Bool) -> Announcement {
         switch cause {
         // A new member may be joining a trial.
         case nil, .starting, .trial: .silent
-        case .restored, .originalRuns: isProvisional || !isWatched ? .critical : .warning
+        case .restored: isWatched ? .warning : .critical
+        case .originalRuns: isProvisional ? .critical : .warning
         case .takenOver, .retired: .critical
         }
     }
@@ -108,6 +117,11 @@ extension HoldRecord: BinaryCodable {
 
     package init(restoredFrom clusterID: String, isTrial: Bool, at time: WallTime = 0) {
         self.init(revision: 1, cause: isTrial ? .trial : .restored, originalID: clusterID, restoredAt: time)
+    }
+
+    /// The original has just been seen without a majority, so the copy works until that returns.
+    package init(recoveredFrom clusterID: String, at time: WallTime) {
+        self.init(revision: 1, originalID: clusterID, restoredAt: time, isProvisional: true)
     }
 
     package func write(to writer: inout ByteWriter) {

@@ -5,7 +5,7 @@ package import Records
 package struct OriginalWatch: Hashable, Sendable {
     package struct Beat: Hashable, Sendable {
         /// Differs from one beat to the next.
-        let mark: String
+        package let mark: String
         let interval: Int64
 
         package init(mark: String, interval: Int64) {

@@ -98,6 +98,12 @@ package struct RecordedOptions: Sendable {
         return words
     }
 
+    /// - Parameter isUnwanted: gets an option's name, without dashes.
+    package mutating func remove(where isUnwanted: (String) -> Bool) {
+        options.removeAll { isUnwanted(String($0[0].dropFirst(2))) }
+        withheld.removeAll { isUnwanted(String($0.dropFirst(2))) }
+    }
+
     /// Whether an option names an S3 bucket.
     var usesBucket: Bool { options.joined().contains { $0.hasPrefix("s3://") } }
 

@@ -59,6 +59,34 @@ import Testing
         #expect(record.cause == nil && !record.watchesOriginal)
     }
 
+    @Test func `a copy that has seen its original running stays held when that stops`() {
+        var (restored, clone) = (HoldRecord(restoredFrom: "a", isTrial: false), HoldRecord.lifted)
+        clone.noteClone()
+        restored.note(.running)
+        var recovered = HoldRecord(recoveredFrom: "a", at: 1)
+        #expect(recovered.cause == nil)
+        recovered.note(.running)
+        for var record in [restored, clone, recovered] {
+            record.note(.gone)
+            #expect(record.cause == .originalRuns)
+        }
+    }
+
+    @Test func `of two servers with one heartbeat the later gives way, whatever its clock says`() {
+        var original = BeatOrder(after: nil)
+        let imaged = original.next(now: 100)
+        var (restarted, clone, paused) = (BeatOrder(after: imaged), BeatOrder(after: imaged), original)
+        let isOwnBeatForeign = restarted.givesWay(to: imaged)
+        #expect(!isOwnBeatForeign)
+
+        let later = original.next(now: 102)
+        let first = [clone.givesWay(to: later), paused.givesWay(to: later), original.givesWay(to: imaged)]
+        #expect(first == [true, true, false])
+        // The original has stalled for so long that the clone began.
+        let second = [original.givesWay(to: clone.next(now: 5)), clone.givesWay(to: original.next(now: 130))]
+        #expect(second == [false, true] && original.hasBegun && !clone.hasBegun)
+    }
+
     @Test func `after a lift only a later takeover holds the site again`() {
         var record = HoldRecord.lifted
         record.noteTakeover(epoch: nil)

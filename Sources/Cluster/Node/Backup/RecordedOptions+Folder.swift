@@ -55,7 +55,8 @@ extension RecordedOptions {
         var toSupply = ["\(all): they were not recorded"]
         report.set("configuration", .null)
         do {
-            if let recorded = try load() {
+            if var recorded = try load() {
+                if isTrial { recorded.remove(where: RestorePoint.isOriginals) }
                 options = adapted(recorded)
                 try DataFolder.writeDurably(options.environmentFile, to: "thalweg.env", in: folder)
                 try DataFolder.writeDurably(recorded.encoded(), to: fileName, in: folder)

@@ -130,6 +130,11 @@ package struct Recovery: Sendable {
             // Each group may have lost what followed its own last change.
             let ends = restored.groups.filter { $0.group != .cluster }.map { WallTime(reaching: $0.position.time) }
             try restored.announce(lostFrom: ends.filter { $0 > 0 }.min() ?? restored.time, knownUntil: nil, in: data)
+            // After a takeover, it is the old site that holds itself.
+            if case let old = access.base.folder.identity.clusterID, founder?.clusterID != old {
+                let hold = HoldFile(HoldRecord(recoveredFrom: old, at: NodeClock.wall))
+                try DataFolder.writeDurably(hold.encoded(), to: HoldFile.name, in: data)
+            }
             try target.finish(restored.groups, as: founder, with: returning, noting: &report)
             return report
         }

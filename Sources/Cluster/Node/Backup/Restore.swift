@@ -141,7 +141,7 @@ package enum Restore {
         progress("reading the log of the lost period")
         let lost = LostPeriod(after: restored, effects)
         progress("saving")
-        try restored.announce(lostFrom: restored.time, knownUntil: lost.knownUntil, in: data)
+        try restored.announce(lostFrom: restored.time, knownUntil: lost.knownUntil, isTrial: isTrial, in: data)
         report.set("hold", .string(try hold.save(in: data)))
         try target.finish(restored.groups, as: founder, noting: &report)
         report.set("lostPeriod", lost.report(savingIn: data))

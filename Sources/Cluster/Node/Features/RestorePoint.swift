@@ -9,4 +9,13 @@ package struct RestorePoint: Sendable {
     package let lostUntil: WallTime
     /// The last entry that each group has kept.
     package let ends: [GroupID: StatePosition]
+    /// The new data folder.
+    package let folder: String
+    /// Whether the copy is to exist beside its original.
+    package let isTrial: Bool
+
+    /// Whether an option of `serve` leads to what only the original may write to, so that a trial goes without it.
+    package static func isOriginals(_ option: String) -> Bool {
+        ["backup", "lake", "alarms"].contains(option.prefix { $0 != "-" }) && option != "backup-key-file"
+    }
 }

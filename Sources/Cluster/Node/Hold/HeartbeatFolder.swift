@@ -17,6 +17,10 @@ struct HeartbeatFolder: Sendable {
 
         /// Only who has the backup key can make it.
         func proof(by key: BackupKey) -> String { Digest.hexadecimal(key.conceal(path)) }
+
+        func mark(_ beat: BeatOrder.Beat, by key: BackupKey?) -> String {
+            beat.text + (key.map { " " + Digest.hexadecimal($0.conceal("\(path)@\(beat.text)")) } ?? "")
+        }
     }
 
     /// A restored cluster that watches its original.
@@ -50,9 +54,16 @@ struct HeartbeatFolder: Sendable {
     /// Whether no server has ever had a heartbeat in this folder, or its disk is not mounted.
     var isMissing: Bool { !isBucket && access("\(location)/\(Self.name)", F_OK) != 0 && errno == ENOENT }
 
-    func write(_ author: Author, interval: Duration, record: HoldRecord, hasLeader: Bool, key: BackupKey?) throws {
+    func write(
+        _ beat: BeatOrder.Beat,
+        of author: Author,
+        interval: Duration,
+        record: HoldRecord,
+        hasLeader: Bool,
+        key: BackupKey?
+    ) throws {
         let content = JSONValue(members: [
-            "beat": .string(String(UInt64.random(in: 0 ... .max), radix: 16)),
+            "beat": .string(author.mark(beat, by: key)),
             "everyMilliseconds": .int(interval.milliseconds),
             "hasLeader": .bool(hasLeader),
             "restoredFrom": record.originalID.map { .string($0) } ?? .null,
@@ -75,10 +86,7 @@ struct HeartbeatFolder: Sendable {
                 author.clusterID == clusterID || content["restoredFrom"]?.stringValue == clusterID,
                 copy?.givesWay(to: author, content) ?? true
             else { continue }
-            beats[author.path] = OriginalWatch.Beat(
-                mark: content["beat"]?.stringValue ?? "",
-                interval: content["everyMilliseconds"]?.int64Value ?? 0
-            )
+            beats[author.path] = OriginalWatch.Beat(content)
         }
         return beats
     }
@@ -104,7 +112,13 @@ struct HeartbeatFolder: Sendable {
     }
 
     /// Nil if it was just withdrawn.
-    private func read(_ author: Author) throws -> JSONObject? {
+    func read(_ author: Author) throws -> JSONObject? {
         try store.read(author.path).map { (try? JSONParser.parse($0))?.objectValue ?? JSONObject() }
+    }
+}
+
+extension OriginalWatch.Beat {
+    init(_ content: JSONObject) {
+        self.init(mark: content["beat"]?.stringValue ?? "", interval: content["everyMilliseconds"]?.int64Value ?? 0)
     }
 }

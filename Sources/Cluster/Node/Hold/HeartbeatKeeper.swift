@@ -4,8 +4,8 @@ import Logs
 import StateMachine
 import Synchronization
 
-/// Keeps this node's heartbeat in its backup location, and looks there for a site or a copy that has replaced it. It
-/// has a thread of its own, so that no backup delays a beat.
+/// Keeps this node's heartbeat in its backup location, and looks there for its original, and for a site or a copy that
+/// has replaced it. It has a thread of its own, so that no backup delays a beat.
 final class HeartbeatKeeper: Sendable {
     private let heartbeats: HeartbeatFolder
     private let author: HeartbeatFolder.Author
@@ -41,7 +41,9 @@ final class HeartbeatKeeper: Sendable {
         defer { ended.stop() }
         var (mayExist, isFailing) = (false, false)
         var isMarkRefused = false
+        var namesake = NamesakeWatch(author, in: heartbeats, base)
         repeat {
+            let looked = Result { try namesake.look(after: interval, keys: keys) }
             do {
                 try lookForRetirement()
                 isMarkRefused = false
@@ -51,11 +53,19 @@ final class HeartbeatKeeper: Sendable {
             }
             lookForTakeover()
             do {
+                try looked.get()
+                // The file is then the other server's.
+                if !namesake.isWriting { mayExist = false }
                 if !base.hold.isHeld {
                     mayExist = true
-                    let record = base.hold.file.record
-                    let isLed = base.groups.hosted.contains { $0.view.withLock { $0.leader != nil } }
-                    try heartbeats.write(author, interval: interval, record: record, hasLeader: isLed, key: keys.first)
+                    try heartbeats.write(
+                        namesake.nextBeat(),
+                        of: author,
+                        interval: interval,
+                        record: base.hold.file.record,
+                        hasLeader: base.knowsLeader,
+                        key: keys.first
+                    )
                 } else if mayExist {
                     try heartbeats.withdraw(author)
                     mayExist = false
@@ -85,6 +95,8 @@ final class HeartbeatKeeper: Sendable {
 }
 
 extension NodeBase {
+    var knowsLeader: Bool { groups.hosted.contains { $0.view.withLock { $0.leader != nil } } }
+
     /// A site that has taken over leaves backups also if it has no heartbeat now.
     func lookForTakeover(in backups: [BackupFolder]) {
         guard let own = link?.epoch, let keys = configuration.backups?.keys else { return }

@@ -27,10 +27,15 @@ package final class Hold: Sendable {
         var isLooking: Bool
         /// Whether this node, or one that it is connected to, reads the original's heartbeats.
         var isWatched = true
+        /// Whether another server writes this node's heartbeat.
+        var namesake = OriginalWatch.Verdict.gone
         var saveFailure: String?
         var observers: [@Sendable () -> Void] = []
 
-        var cause: HoldRecord.Cause? { file.record.cause ?? (isLooking ? .starting : nil) }
+        var cause: HoldRecord.Cause? {
+            let own: HoldRecord.Cause? = isLooking || namesake == .undecided ? .starting : nil
+            return file.record.cause ?? (namesake == .running ? .originalRuns : own)
+        }
     }
 
     /// Longer than a heartbeat in a bucket must stand still.
@@ -81,7 +86,7 @@ package final class Hold: Sendable {
         guard let cause = now.cause else { return nil }
         let isBrief = (cause == .starting || cause == .restored) && .now < opened + Self.briefLimit
         let announcement = isBrief ? .silent : now.file.record.announcement(isWatched: now.isWatched)
-        let isStranded = !now.isWatched && (cause == .restored || cause == .originalRuns)
+        let isStranded = !now.isWatched && cause == .restored
         return Standing(
             cause: cause.word,
             reason: isStranded ? Self.strandedReason : cause.reason,
@@ -146,6 +151,11 @@ package final class Hold: Sendable {
     }
 
     func setWatched(_ isWatched: Bool) { state.withLock { $0.isWatched = isWatched } }
+
+    /// Holds only this node, whose peers may be the original's.
+    func note(namesake verdict: OriginalWatch.Verdict) { update { $0.namesake = verdict } }
+
+    package var hasRunningNamesake: Bool { state.withLock { $0.namesake == .running } }
 
     func endLook() { update { $0.isLooking = false } }
 
@@ -215,8 +225,8 @@ extension HoldRecord.Cause {
             "This restored cluster is held until the backup location shows that its original has stopped. If you know "
                 + "that it has, run 'thalweg hold lift'"
         case .originalRuns:
-            "This restored cluster is held, because its original still runs, or runs again. Stop the original to let "
-                + "this one replace it"
+            "This is a restored or cloned copy, and is held because it has seen its original running. To replace the "
+                + "original, stop that, and run 'thalweg hold lift' here"
         case .trial: "This cluster is held, because it is a trial restore. To put it to work, run 'thalweg hold lift'"
         case .takenOver:
             "Another site has taken over, so this one is held and refuses commands. Send clients to the other site"

@@ -9,7 +9,9 @@ extension HoldService {
 
     /// Why this cluster may not retire its original; nil if it may.
     package var refusalToRetire: String? {
-        if originalID == nil { return "This cluster was not restored from a backup, so it has no original to retire" }
+        if originalID == nil {
+            return "This cluster was neither restored nor recovered, so it has no original to retire"
+        }
         guard let standing = hold.standing, !hold.file.record.mayRetireOriginal else { return nil }
         return "Only a copy that replaces its original can retire it. \(standing.reason)"
     }

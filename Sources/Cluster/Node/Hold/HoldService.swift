@@ -79,16 +79,22 @@ package final class HoldService: Sendable {
         return true
     }
 
-    /// Also looks into this node's own backup location, since the restore may have read a copy of that.
+    /// Every node looks into its own backup location for a running original. Only the node that was restored can
+    /// conclude that it has stopped, since the same path may be another folder elsewhere.
     private func watchOriginal() async {
-        guard let sighting = hold.file.sighting, let clusterID = hold.file.record.originalID else { return }
+        while hold.file.record == .joining {
+            guard (try? await Task.sleep(for: .milliseconds(200))) != nil else { return }
+        }
+        guard let clusterID = hold.file.record.originalID else { return }
+        let sighting = hold.file.sighting
+        var watches: [String: OriginalWatch] = [:]
+        if let own = base.configuration.backups?.directory { watches[own] = OriginalWatch([:]) }
         // What the restore saw is out of date once the hold has ended.
-        var watches = [sighting.location: hold.file.record.isProvisional ? OriginalWatch(nil) : sighting.watch]
-        if let own = base.configuration.backups?.directory, watches[own] == nil { watches[own] = OriginalWatch([:]) }
-        var elapsed = NodeClock.wall - sighting.time
+        if let sighting { watches[sighting.location] = hold.file.record.isProvisional ? .init(nil) : sighting.watch }
+        var elapsed = sighting.map { NodeClock.wall - $0.time } ?? 0
         var failures: Set<String> = []
         let slowPause: Int64 = watches.keys.contains { $0.hasPrefix("s3://") } ? 5_000 : 2_000
-        while hold.file.record.watchesOriginal {
+        while hold.file.record.watchesOriginal, !watches.isEmpty {
             let copy = HeartbeatFolder.Copy(clusterID: base.folder.identity.clusterID, record: hold.file.record)
             for location in watches.keys.sorted() {
                 do {
@@ -100,9 +106,9 @@ package final class HoldService: Sendable {
                 }
             }
             let verdict = watches.values.map(\.verdict).max() ?? .undecided
-            hold.change { $0.note(verdict) }
+            if sighting != nil || verdict == .running { hold.change { $0.note(verdict) } }
             // Only the pause counts: a slow read may return what the file held when it began.
-            elapsed = hold.file.record.cause == nil ? slowPause : verdict == .running ? 2_000 : 500
+            elapsed = hold.file.record.cause == nil ? slowPause : 500
             guard (try? await Task.sleep(for: .milliseconds(elapsed))) != nil else { return }
         }
     }

@@ -86,6 +86,7 @@ final class RecoveryOutput: Sendable {
             [
                 "Recovered. Stop the other survivors now; they belong to the old cluster.",
                 "What the lost entries did outside the cluster is unknown.",
+                "Once it runs, 'thalweg hold lift --retire-original' keeps the lost machines from working again.",
             ] + NextSteps(report: $0, authority: authority).lines
         }
     }
@@ -199,10 +200,14 @@ final class RecoveryOutput: Sendable {
 
     private static func holdLines(_ report: JSONValue) -> [String] {
         switch report.text("hold") {
-        case "TRIAL": ["This is a trial: the server does nothing outside the cluster until 'thalweg hold lift'."]
+        case "TRIAL":
+            [
+                "This is a trial: the server does nothing outside the cluster until 'thalweg hold lift'.",
+                "It has none of the original's settings for backups, alarms or the lake.",
+            ]
         case "ORIGINAL_RUNS":
-            ["The original still runs. The new server waits until it stops, and then replaces it; see --trial."]
-        default: ["The new server starts its work once the original has stopped. For a mere copy, use --trial."]
+            ["The original still runs, so the new server is held. Stop the original, then run 'thalweg hold lift'."]
+        default: ["The new server starts its work unless it sees the original running. For a mere copy, use --trial."]
         }
     }
 

@@ -43,6 +43,12 @@ enum HoldRoutes {
     private static func lift(_ call: Call) async throws -> Response {
         let original = try call.object(isRequired: false).string("retireOriginal")
         guard let service = call.services[HoldService.self] else { throw Problem.unsupported("The hold") }
+        guard !service.hold.hasRunningNamesake else {
+            let detail =
+                "Another server with this one's identity still writes to its backup location. Stop one of the two. For "
+                + "a copy that works beside its original, use 'thalweg restore --trial'"
+            throw Problem(status: 409, title: "INVALID_STATE", detail: detail)
+        }
         let wasHeld = service.hold.isHeld
         var retired: (locations: [String], isSigned: Bool)?
         if let original { retired = try await retire(original, by: service) }

@@ -6,7 +6,7 @@ import ProcessKit
 struct HoldCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "hold",
-        abstract: "Show or lift the hold of a restored or replaced cluster.",
+        abstract: "Show or lift the hold of a restored, cloned or replaced cluster.",
         discussion: """
             A held cluster starts no scheduled or triggered runs, hands out no jobs, sends no webhooks, and writes no \
             backups, lake or object store. That keeps a copy from doing its original's work a second time. Of its \
@@ -48,8 +48,8 @@ struct HoldLiftCommand: AsyncParsableCommand {
         abstract: "Let a held cluster act on the world.",
         discussion: """
             First stop the cluster that this one is a copy of, or the site that has taken over. Otherwise both run \
-            the same schedules and jobs. It takes effect on all nodes, and cannot be undone. After a restore \
-            whose hold has ended by itself, it keeps the hold from returning with the original.
+            the same schedules and jobs. It takes effect on all nodes, and cannot be undone. After a recovery, or a \
+            restore whose hold has ended by itself, it keeps the hold from returning with the original.
 
             Examples:
               thalweg hold lift
@@ -60,7 +60,7 @@ struct HoldLiftCommand: AsyncParsableCommand {
             """
     )
 
-    @Flag(help: "After a restore: make the old cluster hold itself when it boots. 'hold lift' there undoes that.")
+    @Flag(help: "After a restore or recovery: make the old cluster hold itself. 'hold lift' there undoes that.")
     var retireOriginal = false
 
     @Option(

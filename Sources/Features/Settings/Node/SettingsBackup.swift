@@ -1,10 +1,11 @@
 import BackupCore
 import Gateway
 import Identifiers
-import Node
+package import Node
+import Records
 import SettingLayers
 import SettingsModel
-import StateMachine
+package import StateMachine
 import StateStore
 
 /// Gives a restored folder the retentions of the node that took the backup, and its copy of the cluster's settings,
@@ -63,5 +64,18 @@ struct SettingsBackup: BackupContent {
             }
             isDone = true
         }
+    }
+}
+
+extension SettingsFeature {
+    package func note(_ restore: RestorePoint, in clusterState: any GroupState) throws {
+        var row = try SettingsRecord.current(in: clusterState)
+        var settings = try StoredSettings(row)
+        let unwanted = settings.entries.filter { RestorePoint.isOriginals($0.name) }
+        guard restore.isTrial, !unwanted.isEmpty else { return }
+        for entry in unwanted { settings.remove(entry.name, site: entry.site) }
+        row.document = String(decoding: try settings.json(), as: UTF8.self)
+        try clusterState.rows(SettingsRecord.self).put(row)
+        try settings.save(in: restore.folder)
     }
 }
