@@ -25,6 +25,7 @@ struct BundleRetryCommand: AsyncParsableCommand {
     @Option(help: ArgumentHelp("Why; kept in the run's changes and in the audit log.", valueName: "text"))
     var reason: String?
 
+    @OptionGroup var accepted: AcceptOption
     @OptionGroup var variables: VariablesOption
     @OptionGroup var common: CommonOptions
 
@@ -37,6 +38,7 @@ struct BundleRetryCommand: AsyncParsableCommand {
         try await self.common.perform { session in
             var body = JSONFields(texts: ["reason": self.reason])
             body["variables"] = try self.variables.load()
+            body["accept"] = self.accepted.value
             if let bundle = self.bundle { return try await Self.retryAll(of: bundle, body, in: session) }
             try await session.forEach(self.keys) { key in
                 let answer = try await session.connection.send(

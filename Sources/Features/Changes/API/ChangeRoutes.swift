@@ -30,7 +30,7 @@ enum ChangeRoutes {
             audit: .processInstance.action("MIGRATE"),
             takes: [
                 "reason?": .text, "model?": .text, "targetProcessDefinitionKey?": .key, "edits?": [editShape],
-                "mappingInstructions?": [["sourceElementId targetElementId": .name]], "drop?": [.name],
+                "mappingInstructions?": [["sourceElementId targetElementId": .name]], "drop? accept?": [.name],
                 "allowPast?": .boolean, "includeCalled?": .boolean, "ifRevision?": .name,
             ],
             flags: ["dryRun"],
@@ -160,6 +160,7 @@ enum ChangeRoutes {
         }
         command.options.dropped = try body.strings("drop") ?? []
         command.options.allowsPast = try body.bool("allowPast") ?? false
+        command.options.accepted = try call.accepted(in: body)
         command.includesCalled = try body.bool("includeCalled") ?? false
         guard !command.includesCalled || !command.model.isEmpty else {
             throw Problem.invalid("'includeCalled' needs a 'model' that has the called processes too")

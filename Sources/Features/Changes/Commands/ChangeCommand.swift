@@ -56,6 +56,8 @@ package struct ChangeCommand: AsyncParsableCommand {
     @Flag(name: .customLong("allow-past"), help: "Accept new steps that the instance has passed already.")
     var allowsPast = false
 
+    @OptionGroup var accepted: AcceptOption
+
     @Flag(name: .customLong("include-called"), help: "Also change called instances whose process is in the file.")
     var includesCalled = false
 
@@ -120,6 +122,7 @@ package struct ChangeCommand: AsyncParsableCommand {
         )
         body["drop"] = .array(dropped.map { .string($0) })
         body["allowPast"] = .bool(allowsPast)
+        body["accept"] = accepted.value
         body["includeCalled"] = .bool(includesCalled)
         return body.value
     }

@@ -48,6 +48,7 @@ package struct ChangeModel: CommandKind, FieldCoded {
         try visitor.field("includeCalled", &includesCalled)
         try visitor.field("ifRevision", &revision)
         try visitor.field("dryRun", &isDryRun)
+        try visitor.field("accept", &options.accepted, since: 6)
     }
 
     package var group: GroupID { EngineGroups.instances }

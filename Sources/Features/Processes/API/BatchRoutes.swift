@@ -172,7 +172,12 @@ enum BatchRoutes {
         let mappings = try Self.mappings(plan, "mappingInstructions", limit: Self.mappingLimit)
         return try await Self.begin(
             call,
-            .init(.migrate, definitionKey: definition, mappings: mappings),
+            .init(
+                .migrate,
+                definitionKey: definition,
+                mappings: mappings,
+                accepted: try InstanceChangeRoutes.accepted(in: plan, call)
+            ),
             Self.selection(call, states: ["ACTIVE"])
         )
     }

@@ -9,7 +9,9 @@ enum InstanceChangeRoutes {
     private static let mappingLimit = 10_000
 
     static let mappingsShape: Shape = [["sourceElementId targetElementId": .name]]
-    static let planShape: Shape = ["targetProcessDefinitionKey": .key, "mappingInstructions": mappingsShape]
+    static let planShape: Shape = [
+        "targetProcessDefinitionKey": .key, "mappingInstructions": mappingsShape, "accept?": [.name],
+    ]
     private static let scopedVariablesShape: Shape = [["variables": .variables, "scopeId?": .text]]
     private static let modificationShape: Shape = [
         "activateInstructions?": [
@@ -210,11 +212,22 @@ enum InstanceChangeRoutes {
         let instructions = try mappings.map {
             MappingInstruction(try $0.requiredString("sourceElementId"), to: try $0.requiredString("targetElementId"))
         }
+        let accepted = try Self.accepted(in: body, call)
         if try call.isDryRun() {
-            let migration = Command.CreateBatchOperation(.migrate, definitionKey: definition, mappings: instructions)
+            let migration = Command.CreateBatchOperation(
+                .migrate,
+                definitionKey: definition,
+                mappings: instructions,
+                accepted: accepted
+            )
             return try await call.rehearse(.init(key, migration))
         }
-        return try await call.perform(.migrateInstance(key, to: definition, instructions))
+        return try await call.perform(.migrateInstance(key, to: definition, instructions, accepting: accepted))
+    }
+
+    /// A plan with `accept`, which Camunda's clients do not send, is checked like any other change.
+    static func accepted(in plan: RequestObject, _ call: Call) throws -> String? {
+        plan.has("accept") ? try call.accepted(in: plan) ?? "" : nil
     }
 }
 

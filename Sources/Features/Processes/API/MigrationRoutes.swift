@@ -19,7 +19,7 @@ enum MigrationRoutes {
         "processDefinitionId": .name, "tenantId?": .tenant, "rules": [.name], "reason?": .text,
         "processDefinitionVersion? canary? rate?": .integer(in: 1...Int64(numberLimit)),
         "maxFailures?": .integer(in: 0...Int64(numberLimit)), "allowPast? rejectOverlap?": .boolean,
-        "mappingInstructions?": InstanceChangeRoutes.mappingsShape,
+        "mappingInstructions?": InstanceChangeRoutes.mappingsShape, "accept?": [.name],
     ]
 
     static let routes: [Route] = [
@@ -74,6 +74,7 @@ enum MigrationRoutes {
             request.mappings = try BatchRoutes.mappings(body, "mappingInstructions", limit: mappingLimit)
         }
         request.allowsPast = try body.bool("allowPast") ?? false
+        request.accepted = try call.accepted(in: body)
         request.rejectsOverlap = try body.bool("rejectOverlap") ?? false
         return request
     }
@@ -123,7 +124,7 @@ enum MigrationRoutes {
 /// The result of a dry run.
 private struct MigrationPreview {
     private static let failureLimit = 100
-    private static let warningLimit = 10
+    private static let warningLimit = 50
 
     static let shape = Shape.named(
         "MigrationPreview",
@@ -160,8 +161,10 @@ private struct MigrationPreview {
         }
         if verdict.outcome.isFailure {
             if failures.count < Self.failureLimit { failures.append(verdict) }
-        } else if let message = verdict.message, warnings.count < Self.warningLimit, !warnings.contains(message) {
-            warnings.append(message)
+            return
+        }
+        for line in verdict.message?.split(separator: "\n").map(String.init) ?? [] where !warnings.contains(line) {
+            if warnings.count < Self.warningLimit { warnings.append(line) }
         }
     }
 

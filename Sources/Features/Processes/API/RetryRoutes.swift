@@ -8,7 +8,7 @@ import ProcessEngine
 /// Retrying failed runs with another version of their bundle.
 enum RetryRoutes {
     private static let runsPerRequest = 100
-    private static let shape: Shape = ["variables?": .variables, "reason?": .text]
+    private static let shape: Shape = ["variables?": .variables, "reason?": .text, "accept?": [.name]]
 
     static let routes: [Route] = [
         Route(
@@ -38,12 +38,13 @@ enum RetryRoutes {
     @Sendable
     private static func retryOne(_ call: Call) async throws -> Response {
         let (key, body) = (try call.key("processInstanceKey"), try call.object(isRequired: false))
-        let command = RetryRun(
+        var command = RetryRun(
             key,
             with: try body.key("processDefinitionKey"),
             inputs: try body.variables(),
             reason: try call.reason(in: body)
         )
+        command.accepted = try call.accepted(in: body)
         return .json(.object(try await Self.change(in: try await call.submit(Command(command)), call)))
     }
 
@@ -63,6 +64,7 @@ enum RetryRoutes {
     private static func retryMany(_ call: Call) async throws -> Response {
         let (target, body) = (try call.key("processDefinitionKey"), try call.object(isRequired: false))
         let (inputs, reason) = (try body.variables(), try call.reason(in: body))
+        let accepted = try call.accepted(in: body)
         let definition = try await call.existingRow(.processDefinition, target)
         func field(_ name: String) -> ViewValue { definition.values[View.processDefinition.position(name)] }
         let view = View.processInstance
@@ -82,9 +84,9 @@ enum RetryRoutes {
         for key in keys {
             var (summary, error) = (JSONValue.null, JSONValue.null)
             do {
-                let answer = try await call.submitFurther(
-                    Command(RetryRun(key, with: target, inputs: inputs, reason: reason))
-                )
+                var command = RetryRun(key, with: target, inputs: inputs, reason: reason)
+                command.accepted = accepted
+                let answer = try await call.submitFurther(Command(command))
                 summary = try await Self.change(in: answer, call)["summary"] ?? .null
             } catch let problem as Problem {
                 error = .string(problem.detail)

@@ -90,4 +90,14 @@ extension Call {
         if !reason.isEmpty { self.note?.set(description: reason) }
         return reason
     }
+
+    /// The losses that the caller accepts in a change of the model; nil if there are none.
+    package func accepted(in body: RequestObject) throws(Problem) -> String? {
+        let names = try body.strings("accept", limit: 100) ?? []
+        do {
+            return names.isEmpty ? nil : try ChangeOptions.accepting(names)
+        } catch {
+            throw .invalid(error.reason)
+        }
+    }
 }

@@ -58,6 +58,9 @@ package struct Compliance {
     /// Whether a source element has started in the current pass, and how far it has come.
     package func progress(of element: Int) -> History.Progress? { before.progress[element] }
 
+    /// Whether a target element has started, leads to one that has, or is in a scope that has ended.
+    package func hasPassed(_ element: Int) -> Bool { after.passed.contains(element) }
+
     // MARK: Tokens
 
     /// The target flows on which a token continues that is on this source flow.

@@ -7,6 +7,8 @@ package struct DataFlow {
         package var reads: Set<String> = []
         /// Those of `reads` without which it cannot run.
         package var required: Set<String> = []
+        /// What the conditions of its outgoing flows read, after its own work.
+        package var decisive: Set<String> = []
         /// `*` stands for any.
         package var writes: Set<String> = []
         /// The variables that it has in its own scope.
@@ -21,6 +23,8 @@ package struct DataFlow {
         package let name: String
         /// Whether it is required, and no earlier step could set it either.
         package let isFatal: Bool
+        /// The earlier steps that can set any variable.
+        package let possibleWriters: [Int]
     }
 
     private static let gapLimit = 200
@@ -55,18 +59,23 @@ package struct DataFlow {
     /// In the order of the model, the fatal ones of an element first.
     package func gaps(exists: (String) throws -> Bool) rethrows -> [Gap] {
         var gaps: [Gap] = []
-        for index in reachable(before: nil).sorted() where gaps.count < Self.gapLimit {
+        let coming = reachable(before: nil)
+        for index in coming.union(active).sorted() where gaps.count < Self.gapLimit {
             guard let step = steps[index] else { continue }
             let scopes = sequence(first: index) { model.elements[$0].parent }
-            let names = try step.reads.sorted().filter { name in
+            let reads = coming.contains(index) ? step.reads : []
+            let names = try reads.union(step.decisive.subtracting(step.writes)).sorted().filter { name in
                 try !scopes.contains { steps[$0]?.locals.contains(name) == true } && !exists(name)
             }
             guard !names.isEmpty else { continue }
             // A scope writes when it ends, which is after what is inside it.
             let earlier = reachable(before: index).union(active).subtracting(scopes.filter { !active.contains($0) })
             let written = earlier.reduce(into: Set<String>()) { $0.formUnion(steps[$1]?.writes ?? []) }
-            let found = names.filter { !written.contains($0) }.map {
-                Gap(element: index, name: $0, isFatal: step.required.contains($0) && !written.contains("*"))
+            let found = names.filter { !written.contains($0) }.map { name in
+                let writers = earlier.union(reads.contains(name) ? [] : [index]).sorted()
+                    .filter { steps[$0]?.writes.contains("*") == true }
+                let isFatal = reads.contains(name) && step.required.contains(name) && writers.isEmpty
+                return Gap(element: index, name: name, isFatal: isFatal, possibleWriters: writers)
             }
             gaps += found.filter(\.isFatal) + found.filter { !$0.isFatal }
         }

@@ -14,6 +14,8 @@ package enum ConsistencyRule: String, Hashable, Sendable, CaseIterable {
     case pastRemoval = "PAST_REMOVAL"
     case order = "ORDER"
     case compensation = "COMP_UNMAPPED"
+    case exclusion = "EXCLUSION_LOST"
+    case message = "MESSAGE_LOST"
     case regionIsolation = "REGION_ISOLATION"
     case regionBoundary = "REGION_BOUNDARY"
     case regionCompensation = "REGION_COMPENSATION"
@@ -22,6 +24,9 @@ package enum ConsistencyRule: String, Hashable, Sendable, CaseIterable {
     case regionAborting = "REGION_ABORTING"
     case notQuiescent = "NOT_QUIESCENT"
     case stale = "STALE"
+
+    /// The rules that an operator may waive: the instance could continue, but with another outcome.
+    package static let losses: [Self] = [.compensation, .exclusion, .message, .variableMissing, .pastInsert, .order]
 }
 
 /// A rule that a change breaks, or that it is warned about.

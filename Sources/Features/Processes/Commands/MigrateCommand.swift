@@ -7,10 +7,13 @@ struct MigrateCommand: AsyncParsableCommand {
         commandName: "migrate",
         abstract: "Migrate running process instances to another process definition.",
         discussion: """
-            Every active element needs a --map: its id if that is unchanged in the new model, or else both ids. Mapped \
-            events keep their subscriptions and the remaining time of their timers; unmapped events start afresh. Each \
-            instance is migrated completely or not at all. With --process or --state, all matching active instances \
-            are migrated after you confirm their number. --dry-run previews the result and changes nothing.
+            An instance that would lose a compensation, an exclusion or a message, skip an approval or lack a variable \
+            is left alone, unless you --accept that.
+
+            With --to, --map names an element by its id, or by both ids if it has a new one. Mapped events keep their \
+            subscriptions and the remaining time of their timers; unmapped events start afresh. Each instance is \
+            migrated completely or not at all. With --process or --state, all matching active instances are migrated \
+            after you confirm their number. --dry-run previews the result and changes nothing.
 
             With --rule, each instance of --process moves to the target of the first rule whose FEEL condition holds \
             for it at that moment. Elements are mapped by their ids. An instance that is inconsistent with its target, \
@@ -47,6 +50,8 @@ struct MigrateCommand: AsyncParsableCommand {
     )
     var mappings: [ElementMapping] = []
 
+    @OptionGroup var accepted: AcceptOption
+
     @OptionGroup(title: "Migration by rule") var byRule: MigrationRuleOptions
 
     @OptionGroup var common: CommonOptions
@@ -68,15 +73,13 @@ struct MigrateCommand: AsyncParsableCommand {
     func run() async throws {
         guard let definition else {
             return try await self.common.perform { session in
-                let body = self.byRule.body(process: self.many.processID, self.mappings.map(\.instruction), session)
+                var body = self.byRule.body(process: self.many.processID, self.mappings.map(\.instruction), session)
+                body["accept"] = self.accepted.value
                 try await session.migrate(body, isDryRun: self.isDryRun, asks: !self.many.isConfirmed)
             }
         }
-        var body = JSONFields()
-        body["targetProcessDefinitionKey"] = .string(definition.text)
-        body["mappingInstructions"] = .array(self.mappings.map(\.instruction))
-        let content = body.value
         try await self.common.perform { session in
+            let content = try await self.plan(to: definition, in: session)
             if self.many.isUsed {
                 var change = ManyInstancesChange(path: "migration", result: "migrated")
                 change.fields["migrationPlan"] = content
@@ -99,6 +102,22 @@ struct MigrateCommand: AsyncParsableCommand {
                 try session.confirm("processInstanceKey", key, "migrated", "process instance \(key) migrated")
             }
         }
+    }
+
+    /// The server checks a plan that has `accept`, which an earlier release would refuse.
+    private func plan(to definition: KeyArgument, in session: Session) async throws -> JSONValue {
+        var body = JSONFields()
+        body["targetProcessDefinitionKey"] = .string(definition.text)
+        body["mappingInstructions"] = .array(self.mappings.map(\.instruction))
+        let about = try await session.connection.send(
+            APIRequest(.get, "about", root: APIRequest.ownRoot, about: "the server")
+        )
+        if about.member("featureLevel")?.integerValue ?? 0 >= 6 {
+            body["accept"] = self.accepted.value ?? .array([])
+        } else {
+            Console.note("the cluster's upgrade is not finished, so it follows the map without checking for losses")
+        }
+        return body.value
     }
 }
 

@@ -182,6 +182,8 @@ enum MigrationText {
     }
 
     private static func failures(_ items: [JSONValue]) -> [String] {
-        items.map { "  \($0.text("processInstanceKey")): \($0.text("errorMessage").prefix { !$0.isNewline })" }
+        items.flatMap { item in
+            item.text("errorMessage").split(separator: "\n").map { "  \(item.text("processInstanceKey")): \($0)" }
+        }
     }
 }

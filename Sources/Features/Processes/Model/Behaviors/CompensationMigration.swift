@@ -29,6 +29,18 @@ struct CompensationPlan {
             }
         }
     }
+
+    /// The position in the target under which a completed activity is remembered; nil if it is forgotten.
+    func place(of index: Int) -> Int? { activities[index] ?? scopes[index] }
+
+    /// Whether completed work can still be undone, by its handler or by the instance that it has called.
+    func keepsUndoing(_ record: CompensationRecord, at index: Int) -> Bool {
+        guard let place = place(of: index) else { return false }
+        guard record.calledInstanceKey != nil else {
+            return activities[index] != nil && migration.target.hasHandler(place)
+        }
+        return migration.target.model.elements[place].kind == migration.source.model.elements[index].kind
+    }
 }
 
 extension CompiledProcess {
@@ -50,7 +62,7 @@ extension Compensations {
         while let scope = scopes.popLast() {
             for var record in try state.compensations(scope: scope.old) {
                 guard let index = plan.migration.source.model.index(of: record.elementID),
-                    let place = plan.activities[index] ?? plan.scopes[index]
+                    let place = plan.place(of: index)
                 else {
                     try emit(CompensationBegan(record.key))
                     // The target lacks this sub-process, but may have activities that completed inside.

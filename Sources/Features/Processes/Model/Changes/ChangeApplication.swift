@@ -4,7 +4,7 @@ import Records
 
 /// Applies a checked change to a running instance, and records it. It uses a migration.
 struct ModelChanges: EnginePart, EmitsEvents, QueuesSteps, UsesTransaction, UsesChangeChecks, UsesDataTypes,
-    UsesExpressions, UsesLifecycle, UsesMappings, UsesMigrations, UsesTriggers, UsesVariables
+    UsesExpressions, UsesLifecycle, UsesMappings, UsesMigrations, UsesPlacements, UsesTriggers, UsesVariables
 {
     let core: Core<Self>
 
@@ -20,6 +20,21 @@ struct ModelChanges: EnginePart, EmitsEvents, QueuesSteps, UsesTransaction, Uses
         author: String?,
         batch: Key? = nil
     ) throws -> Key {
+        try carryOut(change)
+        let (summary, details) = change.description
+        return try recordChange(
+            of: change.instance,
+            kind: kind,
+            summary: summary,
+            reason: reason,
+            author: author,
+            batch: batch,
+            details: details
+        )
+    }
+
+    /// The same for a caller that records the change itself.
+    func carryOut(_ change: CheckedChange) throws {
         if let refusal = change.refusal { throw refusal }
         let instance = change.instance
         // A token in each of these scopes keeps them, and their joins, from continuing halfway through.
@@ -35,7 +50,9 @@ struct ModelChanges: EnginePart, EmitsEvents, QueuesSteps, UsesTransaction, Uses
         }
         do {
             try moveIntoScopes(change)
-            for record in kept { try refresh(record, by: change.plan) }
+            try moveCompensations(change)
+            try addLocals(change)
+            for record in kept { try refresh(record, in: change) }
         } catch let failure as StepFailure {
             throw Rejection(.invalidState, "The instance cannot continue with the new model: \(failure.message)")
         }
@@ -43,16 +60,6 @@ struct ModelChanges: EnginePart, EmitsEvents, QueuesSteps, UsesTransaction, Uses
             try emit(FlowsDropped(scope: scope, count: 1))
             enqueue(.childEnded(scope: scope))
         }
-        let (summary, details) = change.description
-        return try recordChange(
-            of: instance,
-            kind: kind,
-            summary: summary,
-            reason: reason,
-            author: author,
-            batch: batch,
-            details: details
-        )
     }
 
     /// Terminates the elements that have no counterpart in the target, while the source model still applies.
@@ -152,9 +159,23 @@ struct ModelChanges: EnginePart, EmitsEvents, QueuesSteps, UsesTransaction, Uses
         }
     }
 
+    /// The results of a bundle's loop are local to each item. Without this, those of new steps would be shared.
+    private func addLocals(_ change: CheckedChange) throws {
+        guard change.target.model.isBundle else { return }
+        let key = change.instance.key
+        for scope in change.kept where scope.kind == .subProcess && scope.state == .activated {
+            let mappings = change.counterpart(of: scope).map { change.target.model.elements[$0].inputMappings } ?? []
+            for name in mappings.map({ $0.target[0] })
+            where try state.variable(name, scope: scope.key, processInstance: key) == nil {
+                try variables.setLocal(name, Array("null".utf8), scope: scope.key, instance: key)
+            }
+        }
+    }
+
     /// Updates a kept element's subscriptions and loop settings to those of the target.
-    private func refresh(_ record: ElementInstanceRecord, by plan: MigrationPlan) throws {
+    private func refresh(_ record: ElementInstanceRecord, in change: CheckedChange) throws {
         guard record.state == .activated else { return }
+        let plan = change.plan
         let index = try plan.source.place(of: record.elementID)
         let active = try located(record.key)
         if record.kind == .multiInstanceBody, let old = plan.source.model.elements[index].loop,
@@ -162,6 +183,7 @@ struct ModelChanges: EnginePart, EmitsEvents, QueuesSteps, UsesTransaction, Uses
         {
             enqueue(.resume(event: LoopBehavior.number, record.key))
         }
+        guard change.options.manner == .model else { return }
         for event in plan.source.awaitedEvents(of: index, as: record.kind) {
             guard let place = plan.counterpart(ofElement: event) else { continue }
             let (old, new) = (plan.source.model.elements[event], plan.target.model.elements[place])

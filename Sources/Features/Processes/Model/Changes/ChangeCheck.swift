@@ -2,23 +2,32 @@ import BPMNModel
 import ChangeRules
 import Records
 
-/// Checks whether a running instance can take a changed model. Nothing is written.
-struct ChangeChecks: EnginePart, UsesDataFlowCheck, UsesDataTypes, UsesMigrations, UsesPlacements, UsesRegions,
-    UsesRewinds
+/// Checks whether a running instance can take a changed model, however that was asked for. Nothing is written.
+struct ChangeChecks: EnginePart, UsesApprovalCheck, UsesDataFlowCheck, UsesDataTypes, UsesMigrations, UsesPlacements,
+    UsesRegions, UsesRewinds
 {
     let core: Core<Self>
 
     /// - Throws: a rejection for an instance that has ended, is quarantined or is too large, and for wrong options.
     func checkChange(of key: Key, to target: CompiledProcess, options: ChangeOptions) throws -> CheckedChange {
         let instance = try activeInstance(key)
-        let comparison = try compare(instance.process, to: target, options.mappings)
+        let elements = try placements.activeElements(of: key)
+        let comparison = try compare(instance.process, to: target, options, elements)
         let pair = comparison.pair
         var change = CheckedChange(
             instance: instance,
-            elements: try placements.activeElements(of: key),
+            elements: elements,
             comparison: comparison,
+            options: options,
             plan: MigrationPlan(from: instance.process, to: target, elements: pair.elements, flows: pair.flows)
         )
+        try check(&change)
+        change.violations.add(all: change.losses)
+        return change
+    }
+
+    private func check(_ change: inout CheckedChange) throws {
+        let (pair, options) = (change.pair, change.options)
         let dropped = try options.dropped.map { id in
             guard let index = pair.source.index(of: id), index != 0 else {
                 throw Rejection(
@@ -29,13 +38,13 @@ struct ChangeChecks: EnginePart, UsesDataFlowCheck, UsesDataTypes, UsesMigration
             return index
         }
         try checkQuiescence(&change)
-        guard change.violations.isEmpty else { return change }
+        guard change.violations.isEmpty else { return }
         try change.mapElements(dropping: Set(dropped))
         try checkVariables(&change)
         let past = try state.rows(ElementInstanceRecord.self)
             .scan(
                 ElementInstanceRecord.process,
-                [.key(key)],
+                [.key(change.instance.key)],
                 isReversed: true,
                 limit: environment.limits.elementsPerChange
             )
@@ -43,22 +52,21 @@ struct ChangeChecks: EnginePart, UsesDataFlowCheck, UsesDataTypes, UsesMigration
         let withdrawn = Set(change.dropped.compactMap { pair.source.index(of: $0.elementID) })
         var compliance = Compliance(pair, change.history(past), dropped: withdrawn)
         change.checkRegionMembers(compliance)
-        try checkCompensations(&change, past: past)
+        change.checkBundleSteps(undoable: try checkLostCompensations(&change))
+        checkNewCompensations(&change, past: past)
         // Tokens cannot be mapped while an active element has no counterpart.
-        guard change.violations.isEmpty else { return change }
-        let before = try mapTokens(&change, &compliance)
-        change.warnings.add(all: compliance.warnings)
-        if options.allowsPast {
-            change.warnings.add(all: compliance.violations)
-        } else {
-            change.violations.add(all: compliance.violations)
-        }
-        let (soundness, states) = comparison.soundness(before: before, after: change.markings)
+        guard change.violations.isEmpty else { return }
+        let markings = try mapTokens(&change, &compliance)
+        let (before, after) = change.positions()
+        change.checkPast(compliance, before, after)
+        change.checkBranches(before, after)
+        let (soundness, states) = change.comparison.soundness(before: markings, after: change.markings)
         count(furtherSteps: states / 10)
         change.violations.add(all: soundness.violations)
         change.warnings.add(all: soundness.warnings)
-        try dataFlowCheck.check(&change)
-        return change
+        try approvalCheck.check(&change, compliance, before, after)
+        try checkMessages(&change, after)
+        try dataFlowCheck.check(&change, compliance, before, after)
     }
 
     /// An instance that has not ended; it may be suspended.
@@ -72,13 +80,19 @@ struct ChangeChecks: EnginePart, UsesDataFlowCheck, UsesDataTypes, UsesMigration
     private func compare(
         _ source: CompiledProcess,
         to target: CompiledProcess,
-        _ mappings: [MappingInstruction]
+        _ options: ChangeOptions,
+        _ elements: ActiveElements
     ) throws -> ModelComparison {
         let key = target.definition.key
-        let isShared = mappings.isEmpty && !target.definition.isPrivate
+        let isShared = options.mappings.isEmpty && !target.definition.isPrivate
         if isShared, let known = source.lastComparison, known.targetKey == key { return known }
-        let given = try MigrationPlan(mappings, from: source, to: target)
-        guard Set(given.elements.values).count == given.elements.count else {
+        var given = try MigrationPlan(options.mappings, from: source, to: target)
+        if options.manner == .map {
+            // One map serves instances that are at different elements, and may lead them all to the same.
+            let active = Set(elements.records.compactMap { source.model.index(of: $0.elementID) })
+            let taken = Set(active.compactMap { given.elements[$0] })
+            given.elements = given.elements.filter { active.contains($0.key) || !taken.contains($0.value) }
+        } else if Set(given.elements.values).count != given.elements.count {
             throw Rejection(.invalidArgument, "Two elements are mapped to the same target. Give each its own")
         }
         let pair = ModelPair(from: source.model, to: target.model, elements: given.elements, flows: given.flows)
@@ -88,7 +102,9 @@ struct ChangeChecks: EnginePart, UsesDataFlowCheck, UsesDataTypes, UsesMigration
     }
 
     private func checkQuiescence(_ change: inout CheckedChange) throws {
-        for record in change.elements.records {
+        // A retry is the way to repair a handler that has failed, and may do that while no scope changes.
+        let isRepair = change.options.manner == .retry && !change.comparison.movesElements
+        for record in isRepair ? [] : change.elements.records {
             let element = change.instance.element(try change.source.place(of: record.elementID))
             // Neither is a token that the rules could follow.
             if try rewinds.reentry(record.key) != nil {
@@ -122,6 +138,23 @@ extension CheckedChange {
             history.note(index, progress, time: record.key.rawValue)
         }
         return history
+    }
+
+    /// A map or a retry says where the instance continues, so it passes over new steps unless they are approvals.
+    fileprivate mutating func checkPast(_ compliance: Compliance, _ before: Position, _ after: Position) {
+        warnings.add(all: compliance.warnings)
+        for found in compliance.violations {
+            let element = target.model.index(of: found.elementID).map { target.model.elements[$0] }
+            if options.manner == .model || element?.kind == .userTask && found.rule == .pastInsert {
+                lose(found.rule, found.elementID, found.message)
+            } else {
+                warnings.add(found.rule, found.elementID, found.message)
+            }
+        }
+        guard options.manner == .retry else { return }
+        let passed = before.ids(before.behind)
+        skipped = after.behind.sorted().filter { target.use(of: $0).isTask }.map { target.model.elements[$0].id }
+            .filter { !passed.contains($0) && !$0.contains(".") }
     }
 
     /// Sorts the active elements into kept, dropped and dissolved ones.
@@ -173,13 +206,14 @@ extension CheckedChange {
                 "'\(element.id)' is active, but the new model lacks it. Keep it, map it to another element, or drop it"
             )
         }
-        checkKind(element, target.model.elements[place])
+        checkKind(element, target.model.elements[place], isRestarted: restarts(record))
         let awaited = target.awaitedEvents(of: place, as: record.kind)
         // An event that has another kind or host now is closed, and the new one is opened.
         for event in source.awaitedEvents(of: index, as: record.kind) where event != index {
             guard let found = plan.elements[event] else { continue }
             let (old, new) = (source.model.elements[event], target.model.elements[found])
-            guard !awaited.contains(found) || MigrationPlan.difference(old, new) != nil else { continue }
+            let isUnmapped = options.manner == .map && !options.mappings.contains { $0.sourceID == old.id }
+            guard isUnmapped || !awaited.contains(found) || MigrationPlan.difference(old, new) != nil else { continue }
             if elements.instances(of: old.id).isEmpty { plan.elements[event] = nil }
         }
         guard let scope, !scope.elementID.hasSameBytes(as: element.id) else { return }
@@ -190,9 +224,11 @@ extension CheckedChange {
         }
     }
 
-    private mutating func checkKind(_ old: Element, _ new: Element) {
+    private mutating func checkKind(_ old: Element, _ new: Element, isRestarted: Bool) {
         guard checkRegion(old, new) else { return }
         var like = new
+        // A job-based user task may become a native one.
+        if old.userTask == nil { like.userTask = nil }
         if let loop = old.loop, var other = new.loop {
             (other.isSequential, other.concurrency) = (loop.isSequential, loop.concurrency)
             like.loop = other
@@ -211,7 +247,9 @@ extension CheckedChange {
                 old.id,
                 "'\(old.id)' is active, so its results must be kept as before. \(advice)"
             )
-        } else if old.job != new.job || old.userTask != new.userTask || old.calledElement != new.calledElement {
+        } else if !isRestarted,
+            old.job != new.job || old.userTask != new.userTask || old.calledElement != new.calledElement
+        {
             warnings.add(.type, old.id, "'\(old.id)' is active, and finishes the work that it has begun. \(advice)")
         }
     }

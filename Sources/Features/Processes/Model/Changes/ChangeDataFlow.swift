@@ -14,23 +14,22 @@ struct DataFlowCheck: EnginePart, UsesNodeOverrides, UsesServiceSelector {
         "numberOfActiveInstances", "numberOfCompletedInstances", "numberOfTerminatedInstances",
     ]
 
-    /// Warns of each read without a known source. Refuses a change that leaves a required input of a service without
-    /// any possible one.
-    func check(_ change: inout CheckedChange) throws {
-        let (instance, target) = (change.instance, change.target)
+    /// Warns of each read without a known source. It is a loss if there is a sign that the change is the cause.
+    func check(_ change: inout CheckedChange, _ compliance: Compliance, _ before: Position, _ after: Position) throws {
+        let (instance, target, provided) = (change.instance, change.target, change.options.provided)
         warnOfLostAccessLists(&change)
         var existing: [String: Bool] = [:]
         let scopes = change.elements.records.filter(\.kind.traits.hasChildren).prefix(Self.scopeLimit)
         func exists(_ name: String) throws -> Bool {
             if let known = existing[name] { return known }
             let found =
-                try Self.suppliedNames.contains(name)
+                try Self.suppliedNames.contains(name) || provided.contains(name)
                 || scopes.contains { try state.variable(name, scope: $0.key, processInstance: instance.key) != nil }
             existing[name] = found
             return found
         }
         let overrides = try nodeOverrides.overrides(of: instance, after: change.plan)
-        let after = try DataFlow(
+        let flow = try DataFlow(
             target.model,
             active: change.kept.compactMap { change.counterpart(of: $0) },
             entered: change.tokens.map { target.model.flows[$0.flow].target }
@@ -38,32 +37,31 @@ struct DataFlowCheck: EnginePart, UsesNodeOverrides, UsesServiceSelector {
             try step(index, of: target, overrides.first { $0.elementID == target.model.elements[index].id })
         }
         count(furtherSteps: target.model.elements.count / 50)
-        for gap in try after.gaps(exists: exists) {
-            let id = target.model.elements[gap.element].id
-            if gap.isFatal, try !wasFatal(gap, before: change, exists: exists) {
+        let gaps = try flow.gaps(exists: exists)
+        try change.checkPassedResults(compliance, before, after, gaps: gaps, exists: exists)
+        guard !gaps.isEmpty else { return }
+        // A change is not refused for what the instance lacked anyway.
+        let known = try DataFlow(change.source.model, active: before.active.sorted(), entered: []) { index in
+            let id = change.source.model.elements[index].id
+            return try step(index, of: change.source, try nodeOverrides.override(of: id, in: instance.key))
+        }
+        .gaps(exists: exists)
+        let coming = before.results(of: before.ahead)
+        for gap in gaps {
+            let (id, origin) = (target.model.elements[gap.element].id, change.pair.origins[gap.element])
+            let lack = "'\(id)' reads '\(gap.name)', which does not exist and which no earlier step is known to set"
+            if gap.isFatal, !known.contains(where: { $0.isFatal && $0.element == origin && $0.name == gap.name }) {
                 let message =
                     "'\(id)' needs '\(gap.name)' as an input, which does not exist and which no earlier step can set"
-                change.violations.add(.variableMissing, id, message + ". Set the variable first")
-            } else {
-                let message =
-                    "'\(id)' reads '\(gap.name)', which does not exist and which no earlier step is known to set"
-                change.warnings.add(.variableMissing, id, message)
+                change.lose(.variableMissing, id, message + ". Set the variable first")
+            } else if !known.contains(where: { $0.name == gap.name }),
+                try change.causes(gap, wasComing: coming[gap.name] != nil, exists: exists)
+            {
+                change.lose(.variableMissing, id, lack + ". Set the variable first")
+            } else if !change.losses.contains(where: { $0.rule == .variableMissing && $0.elementID == id }) {
+                change.warnings.add(.variableMissing, id, lack)
             }
         }
-    }
-
-    /// A change is not refused for what the instance lacked anyway.
-    private func wasFatal(_ gap: DataFlow.Gap, before change: CheckedChange, exists: (String) throws -> Bool) throws
-        -> Bool
-    {
-        guard let origin = change.pair.origins[gap.element] else { return false }
-        let source = change.source
-        let active = change.elements.records.compactMap { source.model.index(of: $0.elementID) }
-        let flow = try DataFlow(source.model, active: active, entered: []) { index in
-            let id = source.model.elements[index].id
-            return try step(index, of: source, try nodeOverrides.override(of: id, in: change.instance.key))
-        }
-        return try flow.gaps(exists: exists).contains { $0.isFatal && $0.element == origin && $0.name == gap.name }
     }
 
     private func warnOfLostAccessLists(_ change: inout CheckedChange) {
@@ -85,6 +83,7 @@ struct DataFlowCheck: EnginePart, UsesNodeOverrides, UsesServiceSelector {
         step.locals = use.locals
         step.reads = use.entry.reads.union(use.loopEntry.reads)
         step.writes = (use.entry + use.exit + use.loopExit).writes
+        step.decisive = process.namesInConditions(of: index)
         if use.isTask { step.writes.formUnion(use.work.writes) }
         // Events and listeners bring variables that the model does not name.
         let isReceiving = element.kind != .startEvent || element.event != nil

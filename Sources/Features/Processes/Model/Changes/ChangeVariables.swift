@@ -15,6 +15,8 @@ extension ChangeChecks {
             let known = change.instance.element(try change.source.place(of: record.elementID)).dataObjects
             for object in change.target.model.elements[place].dataObjects {
                 let name = object.variable
+                // It is checked when it is set.
+                if record.kind == .process, change.options.provided.contains(name) { continue }
                 if let old = known.first(where: { $0.variable.hasSameBytes(as: name) }), old.typeText != object.typeText
                 {
                     let message = "'\(name)' is declared as \(old.typeText), but as \(object.typeText) in the new model"

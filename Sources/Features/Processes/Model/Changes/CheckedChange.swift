@@ -3,17 +3,6 @@ import ChangeRules
 import JSON
 import Records
 
-/// Options for fitting an instance to another model, beyond matching equal ids.
-package struct ChangeOptions: Hashable, Sendable {
-    package var mappings: [MappingInstruction] = []
-    /// Active elements that are canceled. Their tokens return to the flows that they came by.
-    package var dropped: [String] = []
-    /// Whether steps that the instance has passed already are warnings instead of violations.
-    package var allowsPast = false
-
-    package init() {}
-}
-
 /// The parts of a change between two definitions that are the same for all instances.
 final class ModelComparison {
     private static let verdictLimit = 256
@@ -21,6 +10,10 @@ final class ModelComparison {
     let targetKey: Key
     let pair: ModelPair
     private(set) lazy var difference = pair.difference
+    /// Whether an element is in another scope in the target.
+    private(set) lazy var movesElements = pair.elements.contains { index, place in
+        pair.source.elements[index].parent.flatMap { pair.elements[$0] } != pair.target.elements[place].parent
+    }
     private var verdicts: [[[Marking]]: Soundness] = [:]
 
     init(_ pair: ModelPair, targetKey: Key) {
@@ -51,9 +44,14 @@ struct CheckedChange {
     let instance: InstanceContext
     let elements: ActiveElements
     let comparison: ModelComparison
+    let options: ChangeOptions
     var plan: MigrationPlan
     var violations: [Violation] = []
     var warnings: [Violation] = []
+    /// Violations that the operator could accept. They do not end the check, so that one refusal names them all.
+    var losses: [Violation] = []
+    /// The tasks that only the target has behind the instance, in a retry.
+    var skipped: [String] = []
 
     /// The element instances that stay active. A scope precedes its children.
     var kept: [ElementInstanceRecord] = []
@@ -78,6 +76,20 @@ struct CheckedChange {
 
     var refusal: Rejection? {
         violations.isEmpty ? nil : Rejection(.invalidState, violations.map(\.text).joined(separator: "\n"))
+    }
+
+    /// Notes what the instance would lose, which is a warning if the operator has accepted it.
+    mutating func lose(_ rule: ConsistencyRule, _ elementID: String, _ message: String) {
+        if options.accepts(rule, elementID) {
+            warnings.add(rule, elementID, message)
+        } else {
+            losses.add(rule, elementID, "\(message). To go on anyway, accept '\(rule.rawValue)(\(elementID))'")
+        }
+    }
+
+    /// Whether an active element is evaluated again with the change.
+    func restarts(_ record: ElementInstanceRecord) -> Bool {
+        options.manner == .retry && record.incidentKey != nil && !record.kind.traits.hasChildren
     }
 
     /// Changes whenever the instance makes progress.

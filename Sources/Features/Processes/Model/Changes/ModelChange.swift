@@ -104,7 +104,7 @@ package struct ModelChange {
         _ outcome: inout Outcome
     ) throws {
         var options = ChangeOptions()
-        options.allowsPast = self.options.allowsPast
+        (options.allowsPast, options.accepted) = (self.options.allowsPast, self.options.accepted)
         var open = elements[...]
         var count = 0
         while let caller = open.popFirst() {

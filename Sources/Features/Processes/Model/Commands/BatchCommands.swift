@@ -25,13 +25,17 @@ extension Command {
         package var suspension: SuspensionOptions
         /// See `BatchOperationRecord.tenantID`.
         package var onlyTenantID: String?
+        /// See `MigrateInstance.accepted`.
+        package var accepted: String?
 
         package init(
             _ kind: BatchOperationKind,
             definitionKey: Key? = nil,
             mappings: [MappingInstruction] = [],
-            suspension: SuspensionOptions = SuspensionOptions()
+            suspension: SuspensionOptions = SuspensionOptions(),
+            accepted: String? = nil
         ) {
+            self.accepted = accepted
             self.suspension = suspension
             self.kind = kind
             self.definitionKey = definitionKey
@@ -90,6 +94,7 @@ extension Command.CreateBatchOperation: EngineCommand, FieldCoded {
     package mutating func fields<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {
         try sharedFields(&visitor)
         try visitor.field("tenantId", &onlyTenantID, since: 5)
+        try visitor.field("accept", &accepted, since: 6)
     }
 
     /// Those in the middle of a rehearsal, so none can be added.

@@ -16,8 +16,13 @@ extension Command {
         return Command(command)
     }
 
-    package static func migrateInstance(_ key: Key, to definition: Key, _ mappings: [MappingInstruction]) -> Command {
-        Command(MigrateInstance(key: key, definitionKey: definition, mappings: mappings))
+    package static func migrateInstance(
+        _ key: Key,
+        to definition: Key,
+        _ mappings: [MappingInstruction],
+        accepting accepted: String? = nil
+    ) -> Command {
+        Command(MigrateInstance(key: key, definitionKey: definition, mappings: mappings, accepted: accepted))
     }
 
     package static func assignBusinessID(_ businessID: String, to key: Key) -> Command {
@@ -54,6 +59,8 @@ extension Command {
         /// The target definition.
         var definitionKey = Key(0)
         var mappings: [MappingInstruction] = []
+        /// See `ChangeOptions.accepted`. Any value, also an empty one, has the migration checked like other changes.
+        var accepted: String?
     }
 
     struct AssignBusinessID: Hashable, Sendable {
@@ -129,6 +136,7 @@ extension Command.MigrateInstance: EngineCommand, FieldCoded {
         try visitor.field("processInstanceKey", &key)
         try visitor.field("targetProcessDefinitionKey", &definitionKey)
         try visitor.packed("mappingInstructions", &mappings)
+        try visitor.field("accept", &accepted, since: 6)
     }
 
     var culprit: Culprit { .key(.elementInstance, key) }

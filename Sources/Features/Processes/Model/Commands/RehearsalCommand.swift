@@ -40,6 +40,7 @@ extension Command.RehearseChange: CommandKind, FieldCoded {
         var modifications = modification.map { [$0] } ?? []
         try visitor.packed("modification", &modifications)
         modification = modifications.first
+        try visitor.field("accept", &operation.accepted, since: 6)
     }
 
     package var group: GroupID { EngineGroups.instances }

@@ -46,3 +46,12 @@ extension Expressions {
 extension ProcessModel {
     func isUserTask(_ id: String) -> Bool { index(of: id).map { elements[$0].kind == .userTask } ?? false }
 }
+
+extension FEELExpression {
+    /// The variables that it reads: `variableNames` without the functions above, if it calls them.
+    var readNames: Set<String> {
+        Set(variableNames).filter { name in
+            name != "startedBy" && name != "completedBy" || !source.filter { !$0.isWhitespace }.contains(name + "(")
+        }
+    }
+}

@@ -9,6 +9,8 @@ extension UsesAddedGroups { var addedGroups: AddedGroups { part() } }
 protocol UsesAwaitedWork: PartUser {}
 extension UsesAwaitedWork { var awaitedWork: AwaitedWork { part() } }
 
+protocol UsesApprovalCheck: PartUser {}
+extension UsesApprovalCheck { var approvalCheck: ApprovalCheck { part() } }
 protocol UsesBatchOperations: PartUser {}
 extension UsesBatchOperations { var batchOperations: BatchOperations { part() } }
 

@@ -50,7 +50,8 @@ struct BatchOperations: EnginePart, EmitsEvents, UsesTransaction, UsesIncidentRe
                     operationKey: operation.key,
                     definitionKey: change.definitionKey,
                     mappings: change.mappings,
-                    suspension: change.suspension
+                    suspension: change.suspension,
+                    accepted: change.accepted
                 )
             )
         )
@@ -192,7 +193,8 @@ struct BatchOperations: EnginePart, EmitsEvents, UsesTransaction, UsesIncidentRe
             operation.kind,
             definitionKey: plan?.definitionKey,
             mappings: plan?.mappings ?? [],
-            suspension: plan?.suspension ?? SuspensionOptions()
+            suspension: plan?.suspension ?? SuspensionOptions(),
+            accepted: plan?.accepted
         )
     }
 
@@ -207,7 +209,8 @@ struct BatchOperations: EnginePart, EmitsEvents, UsesTransaction, UsesIncidentRe
                 Command.MigrateInstance(
                     key: item,
                     definitionKey: operation.definitionKey ?? Key(0),
-                    mappings: operation.mappings
+                    mappings: operation.mappings,
+                    accepted: operation.accepted
                 )
             )
         case .modify: _ = try modifications.modify(modification(of: item, by: operation.mappings))

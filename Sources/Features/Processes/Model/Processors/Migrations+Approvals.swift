@@ -7,31 +7,29 @@ extension Migrations {
         let target = plan.target.model
         for task in try state.answeredUserTasks(of: instance.key) where task.state == .completed {
             let id = task.elementID
-            guard let mapped = plan.counterpart(of: id), mapped.kind == .userTask else {
-                if !target.isUserTask(id) { try refuseIfRenamed(id, by: plan) }
-                continue
-            }
-            guard mapped.id != id else { continue }
+            guard let mapped = plan.counterpart(of: id), mapped.kind == .userTask, mapped.id != id else { continue }
             // A mapping must not hide a completion from those who still ask for it by its old id.
             let isWanted = target.namedTasks.contains(mapped.id)
             guard isWanted || !target.namedTasks.contains(id) && transaction.featureLevel >= 6 else { continue }
             try emit(CompletedTaskMigrated(key: task.key, elementID: mapped.id))
         }
     }
+}
 
+extension MigrationPlan {
     /// A named task has gone and another has come. Only a mapping can say that they are the same.
-    private func refuseIfRenamed(_ id: String, by plan: MigrationPlan) throws {
-        let (source, target) = (plan.source.model, plan.target.model)
-        guard source.namedTasks.contains(id) else { return }
-        let mapped = Set(plan.elements.values.map { target.elements[$0].id })
-        guard let new = target.namedTasks.filter({ !source.isUserTask($0) && !mapped.contains($0) }).min() else {
-            return
+    ///
+    /// - Returns: the problem; nil if there is none.
+    func renaming(ofCompleted id: String) -> String? {
+        let (source, target) = (source.model, target.model)
+        guard source.namedTasks.contains(id), counterpart(of: id)?.kind != .userTask, !target.isUserTask(id) else {
+            return nil
         }
-        throw Rejection(
-            .invalidState,
+        let mapped = Set(elements.values.map { target.elements[$0].id })
+        return target.namedTasks.filter { !source.isUserTask($0) && !mapped.contains($0) }.min().map { new in
             "The completed task '\(id)' is not in the target, which asks who has completed '\(new)' instead. "
                 + "Map '\(id)' to it in a migration, or keep the id"
-        )
+        }
     }
 }
 

@@ -2,15 +2,16 @@ import BPMNModel
 import Records
 
 /// Moves an instance to another definition.
-struct Migrations: EnginePart, EmitsEvents, QueuesSteps, UsesTransaction, CallsBehaviors, UsesCompensations,
-    UsesDataTypes, UsesMessageWaits, UsesModifications, UsesNodeOverrides, UsesPlacements, UsesRegions,
-    UsesRuntimeInstructions,
-    UsesSlots, UsesTriggers
+struct Migrations: EnginePart, EmitsEvents, QueuesSteps, UsesTransaction, CallsBehaviors, UsesChangeChecks,
+    UsesCompensations, UsesDataTypes, UsesMessageWaits, UsesModelChanges, UsesModifications, UsesNodeOverrides,
+    UsesPlacements, UsesRegions, UsesRuntimeInstructions, UsesSlots, UsesTriggers
 {
     let core: Core<Self>
 
     /// Migrates an instance to another definition. Active elements keep their variables, jobs and incidents, and only
     /// new events are evaluated.
+    ///
+    /// As in Camunda 8, the map is followed whatever the instance loses, unless the command asks for the check.
     func migrate(_ command: Command.MigrateInstance) throws -> Answer {
         let instance = try modifications.changeable(command.key)
         let tenantID = instance.record.tenantID
@@ -24,6 +25,13 @@ struct Migrations: EnginePart, EmitsEvents, QueuesSteps, UsesTransaction, CallsB
             )
         }
         let target = try process(definition.key)
+        if let accepted = command.accepted {
+            var options = ChangeOptions()
+            (options.manner, options.mappings, options.accepted) = (.map, command.mappings, accepted)
+            let change = try changeChecks.checkChange(of: instance.key, to: target, options: options)
+            try modelChanges.apply(change, kind: "MIGRATION", reason: "", author: transaction.subject)
+            return .done
+        }
         let plan = try MigrationPlan(command.mappings, from: instance.process, to: target)
         let elements = try placements.activeElements(of: instance.key)
         var faults = MigrationFaults()
@@ -33,6 +41,9 @@ struct Migrations: EnginePart, EmitsEvents, QueuesSteps, UsesTransaction, CallsB
             try check(record, with: tokens[record.key] ?? [], in: instance, by: plan, &faults)
         }
         try checkRests(elements, besides: tokens, in: instance, &faults)
+        for task in try state.answeredUserTasks(of: instance.key) where task.state == .completed {
+            if let problem = plan.renaming(ofCompleted: task.elementID) { faults.add(problem) }
+        }
         try faults.reject(.invalidState)
         try migrate(instance, with: elements.records, by: plan)
         return .done

@@ -8,6 +8,8 @@ package struct BatchPlanRecord: Hashable, Sendable {
     /// The element mappings of a migration, or the moves of a modification.
     package var mappings: [MappingInstruction] = []
     package var suspension = SuspensionOptions()
+    /// See `MigrateInstance.accepted`.
+    package var accepted: String?
 }
 
 /// What a suspension does beyond stopping its instance (`docs/internals/engine.md`).
@@ -38,6 +40,7 @@ extension BatchPlanRecord: Record {
         try visitor.field("targetProcessDefinitionKey", &definitionKey)
         try visitor.packed("mappingInstructions", &mappings)
         try suspension.fields(&visitor)
+        try visitor.field("accept", &accepted, since: 6)
     }
 }
 

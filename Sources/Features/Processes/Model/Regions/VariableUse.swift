@@ -20,7 +20,7 @@ struct VariableUse {
 
     fileprivate mutating func read(_ expressions: [ModelExpression?]) {
         for case .feel(let source)? in expressions {
-            reads.formUnion((try? FEELExpression(source))?.variableNames ?? [])
+            reads.formUnion((try? FEELExpression(source))?.readNames ?? [])
         }
     }
 

@@ -26,6 +26,7 @@ package struct CreateRuleMigration: EngineCommand, FieldCoded {
         try visitor.field("rate", &rate)
         try visitor.field("canary", &canary)
         try visitor.field("maxFailures", &maxFailures)
+        try visitor.field("accept", &request.accepted, since: 6)
     }
 
     package var tenantID: String { request.tenantID }
@@ -65,6 +66,7 @@ package struct RehearseRuleMigration: EngineCommand, FieldCoded {
     package mutating func fields<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {
         try request.fields(&visitor)
         try visitor.packed("processInstanceKeys", &instances)
+        try visitor.field("accept", &request.accepted, since: 6)
     }
 
     package var tenantID: String { request.tenantID }
@@ -102,7 +104,7 @@ package struct MigrationVerdict: FieldCoded, Hashable, Sendable {
     package var outcome = MigrationOutcome.unmatched
     /// The position of the first rule that matches.
     package var rule: Int32?
-    /// Why it has failed, or what was wrong with a condition.
+    /// Why it has failed, what was wrong with a condition, or the warnings of the check, a line each.
     package var message: String?
 
     func with(_ outcome: MigrationOutcome, _ message: String?) -> Self {

@@ -13,6 +13,8 @@ package struct MigrationRequest: FieldCoded, Hashable, Sendable {
     package var allowsPast = false
     /// Whether an instance that matches rules with different targets is left alone. Otherwise the first rule wins.
     package var rejectsOverlap = false
+    /// See `ChangeOptions.accepted`. Whatever holds the request codes this after its own fields.
+    package var accepted: String?
 
     package init() {}
 
@@ -160,6 +162,7 @@ extension RuleMigrationRecord: Record {
         try visitor.field("maxFailures", &maxFailures)
         try visitor.field("rate", &rate)
         try progress.fields(&visitor)
+        try visitor.field("accept", &request.accepted, since: 6)
     }
 }
 

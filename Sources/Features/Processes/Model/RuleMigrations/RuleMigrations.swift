@@ -1,4 +1,5 @@
 import BPMNModel
+import ChangeRules
 import FEEL
 import JSONSchema
 import Records
@@ -135,7 +136,7 @@ struct RuleMigrations: EnginePart, EmitsEvents, UsesTransaction, UsesBatchOperat
         options.mappings = migration.request.mappings.filter {
             source.has($0.sourceID) && target.model.has($0.targetID)
         }
-        options.allowsPast = migration.request.allowsPast
+        (options.allowsPast, options.accepted) = (migration.request.allowsPast, migration.request.accepted)
         let change = try changeChecks.checkChange(of: matched.key, to: target, options: options)
         if let refusal = change.refusal { return matched.with(.inconsistent, refusal.reason) }
         do {
@@ -145,7 +146,8 @@ struct RuleMigrations: EnginePart, EmitsEvents, UsesTransaction, UsesBatchOperat
         }
         let (reason, author) = (migration.reason, migration.actorID)
         try modelChanges.apply(change, kind: "MIGRATION", reason: reason, author: author, batch: migration.operationKey)
-        return matched
+        return change.warnings.isEmpty
+            ? matched : matched.with(.migrated, change.warnings.map(\.text).joined(separator: "\n"))
     }
 
     // MARK: Items of the batch operation

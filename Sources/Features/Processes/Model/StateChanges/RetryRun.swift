@@ -1,4 +1,5 @@
 import BPMNModel
+import ChangeRules
 import JSON
 package import Records
 
@@ -12,6 +13,8 @@ package struct RetryRun: EngineCommand, FieldCoded {
     fileprivate var definitionKey: Key?
     fileprivate var inputs: VariableDocument
     fileprivate var reason: String
+    /// See `ChangeOptions.accepted`.
+    package var accepted: String?
 
     /// - Parameter definitionKey: nil for the latest version.
     package init(_ key: Key, with definitionKey: Key?, inputs: VariableDocument, reason: String) {
@@ -23,6 +26,7 @@ package struct RetryRun: EngineCommand, FieldCoded {
         try visitor.field("targetProcessDefinitionKey", &definitionKey)
         try visitor.field("variables", &inputs)
         try visitor.field("reason", &reason)
+        try visitor.field("accept", &accepted, since: 6)
     }
 
     package var document: VariableDocument? { inputs }
@@ -48,35 +52,16 @@ private struct Move {
 
     var version: String { "version \(target.definition.version)" }
 
-    var instructions: [MappingInstruction] {
-        func ids(_ model: ProcessModel) -> [String] { model.elements.dropFirst().map(\.id) + model.flows.map(\.id) }
-        let kept = Set(ids(target.model))
-        return ids(run.process.model).filter(kept.contains).map { MappingInstruction($0, to: $0) }
-    }
-
     func refusal(_ reasons: [String], advice: String) -> Rejection {
         let lines = ["Run \(run.key) cannot continue with \(version):"] + reasons.prefix(20) + [advice]
         return Rejection(.invalidState, lines.joined(separator: "\n"))
     }
-
-    /// - Returns: the steps that will not run.
-    func check() throws -> [String] {
-        let advice = "Change the bundle, or start a new run"
-        let gone = Set(active.map(\.elementID)).filter { target.model.index(of: $0) == nil }.sorted()
-        guard gone.isEmpty else {
-            throw refusal(gone.map { "'\($0)' is active, but that version has no such step" }, advice: advice)
-        }
-        let (before, after) = (RunPosition(active, in: run.process.model), RunPosition(active, in: target.model))
-        let objections = after.objections(comingFrom: before)
-        guard objections.isEmpty else { throw refusal(objections, advice: advice) }
-        return after.skippedSteps(comingFrom: before)
-    }
 }
 
 /// Carries out `RetryRun`.
-struct RunRetries: EnginePart, QueuesSteps, UsesTransaction, UsesIncidentResolution, UsesJobAttempts,
-    UsesExpressions, UsesInstanceAuthorization,
-    UsesInstances, UsesLifecycle, UsesMappings, UsesMigrations, UsesModelChanges, UsesModifications, UsesPlacements,
+struct RunRetries: EnginePart, QueuesSteps, UsesTransaction, UsesChangeChecks, UsesExpressions, UsesIncidentResolution,
+    UsesInstanceAuthorization,
+    UsesInstances, UsesJobAttempts, UsesLifecycle, UsesMappings, UsesModelChanges, UsesModifications, UsesPlacements,
     UsesVariables
 {
     let core: Core<Self>
@@ -92,16 +77,20 @@ struct RunRetries: EnginePart, QueuesSteps, UsesTransaction, UsesIncidentResolut
             )
         }
         for record in failed { try jobAttempts.checkOutcomeIsKnown(incident: record.incidentKey) }
-        let skipped = try move.check()
-        try authorization.authorizeMigration(of: run.key, to: target, move.instructions)
+        try authorization.authorizeMigration(of: run.key, to: target, [])
         try authorization.authorize(.repeatNode, on: run)
         let inputs = try self.inputs(of: move, given: command.inputs)
         let editors = try self.editors(giving: command.inputs, to: run)
-        _ = try migrations.migrate(
-            Command.MigrateInstance(key: run.key, definitionKey: target, mappings: move.instructions)
-        )
+        var options = ChangeOptions()
+        (options.manner, options.accepted) = (.retry, command.accepted)
+        options.provided = Set(inputs.entries.map(\.name))
+        let checked = try changeChecks.checkChange(of: run.key, to: move.target, options: options)
+        guard checked.violations.isEmpty else {
+            throw move.refusal(checked.violations.map(\.text), advice: "Change the bundle, or start a new run")
+        }
+        let skipped = checked.skipped
+        try modelChanges.carryOut(checked)
         try variables.setForClient(inputs, at: try located(run.key).record, isLocal: true)
-        try addLocals(of: move)
         var seen: Set<String> = []
         let steps = failed.map(\.elementID).filter { seen.insert($0).inserted }
         let passed =
@@ -111,6 +100,7 @@ struct RunRetries: EnginePart, QueuesSteps, UsesTransaction, UsesIncidentResolut
                 "elementIds": .array(steps.map { .string($0) }),
                 "skippedElementIds": .array(skipped.map { .string($0) }),
             ]).objectValue ?? JSONObject()
+        details.set("warnings", try JSONParser.parse(checked.description.details).objectValue?["warnings"] ?? .null)
         if let editors { details.set(InputEditors.member, editors.value) }
         let change = try modelChanges.recordChange(
             of: run,
@@ -171,24 +161,12 @@ struct RunRetries: EnginePart, QueuesSteps, UsesTransaction, UsesIncidentResolut
         }
     }
 
-    /// The results of a loop's steps are local to each item. Without this, those of new steps would be shared.
-    private func addLocals(of move: Move) throws {
-        let key = move.run.key
-        for scope in move.active where scope.kind == .subProcess && scope.state == .activated {
-            let element = move.target.model.elements[try move.target.place(of: scope.elementID)]
-            for name in element.inputMappings.map({ $0.target[0] })
-            where try state.variable(name, scope: scope.key, processInstance: key) == nil {
-                try variables.setLocal(name, Array("null".utf8), scope: scope.key, instance: key)
-            }
-        }
-    }
-
     /// A step gets a new element instance, so that nothing is left of its old arguments. Anything else, such as a
     /// condition or a loop's list, is evaluated again where it stands.
     private func restart(_ record: ElementInstanceRecord, in move: Move) throws {
         let failed = try located(record.key)
         let traits = failed.element.kind.traits
-        guard traits.role == .activity, !traits.hasChildren, let scope = record.scopeKey else {
+        guard traits.role == .activity, !traits.hasChildren, let scope = failed.record.scopeKey else {
             do {
                 _ = try record.incidentKey.map { try incidentResolution.resolveIncident($0) }
             } catch is Rejection where record.kind == .endEvent {

@@ -9,6 +9,7 @@ import { inputsOf, outlineOf } from '../outline.mjs';
 import { button, dialog, link, table } from '../parts.mjs';
 import { textColumn } from '../resources.mjs';
 import { t } from '../text.mjs';
+import { acceptedIn } from './comparison.mjs';
 
 /** As for other bulk actions, a larger number has to be typed. */
 const unconfirmedRuns = 20;
@@ -16,6 +17,8 @@ const shownResults = 200;
 
 const inputsOfVersion = async (reader, { processDefinitionKey }) =>
     (await outlineOf(reader, processDefinitionKey))?.inputs ?? [];
+
+const acceptField = () => ({ name: 'accept', label: t('edit.accept'), hint: t('edit.accept-hint'), isOptional: true });
 
 export function askToRetry(console, run, latest, step) {
     const load = async reader => {
@@ -25,12 +28,13 @@ export function askToRetry(console, run, latest, step) {
     const form = inputs => ({
         title: t('runs.retry-with', latest),
         text: t('runs.retry-with-hint', { version: latest.version, step }),
-        fields: inputs.fields,
+        fields: [...inputs.fields, acceptField()],
         send: values =>
             command('POST', `/thalweg/v1/process-instances/${run.processInstanceKey}/retry`, {
                 processDefinitionKey: latest.processDefinitionKey,
                 // An input that was emptied gets its default, instead of keeping the run's value.
                 variables: { ...Object.fromEntries(inputs.names.map(name => [name, null])), ...inputs.read(values) },
+                accept: acceptedIn(values.accept),
                 reason: t('runs.retry-reason'),
             }),
         done: ({ skippedElementIds: steps }) =>
@@ -39,11 +43,11 @@ export function askToRetry(console, run, latest, step) {
     return askLoaded(console, load, form);
 }
 
-async function retryAll({ processDefinitionKey }, variables) {
+async function retryAll({ processDefinitionKey }, variables, accept) {
     const results = [];
     let after;
     do {
-        const body = { variables, after, reason: t('runs.retry-reason') };
+        const body = { variables, accept, after, reason: t('runs.retry-reason') };
         const { items, next } = await command('POST', `/thalweg/v1/bundles/${processDefinitionKey}/retries`, body);
         results.push(...items);
         after = next;
@@ -74,9 +78,9 @@ export function retryAllButton(console, latest, failed) {
         title,
         confirm: t('runs.retry-with', latest),
         text: counted('runs.retry-all-hint', failed, latest),
-        fields: inputs.fields,
+        fields: [...inputs.fields, acceptField()],
         typed: failed.totalItems > unconfirmedRuns && String(failed.totalItems),
-        send: values => retryAll(latest, inputs.read(values)),
+        send: values => retryAll(latest, inputs.read(values), acceptedIn(values.accept)),
         then: results => console.ask(outcome(results)),
     });
     return failed.totalItems > 0 && button(title, () => askLoaded(console, load, form));

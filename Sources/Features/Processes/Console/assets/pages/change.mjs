@@ -9,6 +9,8 @@ import { facts, field, heading, nothing } from '../parts.mjs';
 import { linkTo } from '../route.mjs';
 import { t } from '../text.mjs';
 import {
+    acceptedIn,
+    acceptField,
     choiceField,
     compare,
     enter,
@@ -52,7 +54,7 @@ function nodesOf({ model, process }) {
 function request(console, nodes) {
     const operation = entered(console, 'operation', 'INSERT');
     const text = name => entered(console, name).trim() || undefined;
-    const body = { allowPast: Boolean(text('past')) };
+    const body = { allowPast: Boolean(text('past')), accept: acceptedIn(text('accept')) };
     if (operation === 'MODEL') return { ...body, model: entered(console, 'model') };
     const node = entered(console, 'node', nodes[0]?.[0]);
     const settings = { name: text('name'), jobType: text('jobType'), service: text('service') };
@@ -82,6 +84,7 @@ function fields(console, nodes) {
             jobType: isTask && textField(console, 'jobType', t('edit.job-type')),
             service: isTask && textField(console, 'service', t('edit.service')),
             past: pastField(console),
+            accept: acceptField(console),
             reason: textField(console, 'reason', t('edit.reason')),
         }).map(([key, content]) => keyed(key, content)),
     );

@@ -56,6 +56,11 @@ export function textField(console, name, label, { hint, tag = 'input', ...props 
 export const choiceField = (console, name, label, options) =>
     choice(label, entered(console, name, options[0]?.[0]), options, value => enter(console, { [name]: value }));
 
+export const acceptField = console => textField(console, 'accept', t('edit.accept'), { hint: t('edit.accept-hint') });
+
+/** The names in a text such as "COMP_UNMAPPED(deposit), ORDER"; undefined if there are none. */
+export const acceptedIn = text => text?.match(/[^\s,']+/g) ?? undefined;
+
 export const pastField = console =>
     choiceField(console, 'past', t('edit.past'), [
         ['', t('edit.past-refuse')],

@@ -7,7 +7,17 @@ import { modelOf } from '../models.mjs';
 import { card, facts, heading, nothing, stateSign } from '../parts.mjs';
 import { linkTo } from '../route.mjs';
 import { t } from '../text.mjs';
-import { choiceField, compare, entered, pastField, previewForm, sideBySide, textField } from './comparison.mjs';
+import {
+    acceptedIn,
+    acceptField,
+    choiceField,
+    compare,
+    entered,
+    pastField,
+    previewForm,
+    sideBySide,
+    textField,
+} from './comparison.mjs';
 import { actions, failureTable, progress } from './operations.mjs';
 
 async function side(reader, key) {
@@ -53,6 +63,7 @@ function request(console, { processDefinitionId, tenantId, version }) {
         processDefinitionVersion: entered(console, 'versions') ? version : undefined,
         rules: rules.filter(rule => rule.trim()),
         allowPast: Boolean(entered(console, 'past')),
+        accept: acceptedIn(entered(console, 'accept')),
         rejectOverlap: Boolean(entered(console, 'overlap')),
         canary: number('canary'),
         maxFailures: number('maxFailures'),
@@ -74,6 +85,7 @@ const fields = (console, { version }) => [
             ['this', `v${version}`],
         ]),
         pastField(console),
+        acceptField(console),
         choiceField(console, 'overlap', t('bulkchange.overlap'), [
             ['', t('bulkchange.overlap-first')],
             ['reject', t('edit.past-refuse')],

@@ -24,6 +24,11 @@ export const changeTexts = {
     'edit.past': ['If already past a new step', 'Wenn schon hinter einem neuen Schritt'],
     'edit.past-refuse': ['Do not change', 'Nicht ändern'],
     'edit.past-allow': ['Change, and skip the step', 'Ändern, Schritt auslassen'],
+    'edit.accept': ['Accepted losses', 'Hingenommene Verluste'],
+    'edit.accept-hint': [
+        'As a refusal names them, such as COMP_UNMAPPED(deposit)',
+        'Wie eine Ablehnung sie nennt, etwa COMP_UNMAPPED(deposit)',
+    ],
     'edit.reason': ['Reason', 'Grund'],
     'edit.author': ['Author', 'Urheber'],
     'edit.preview': ['Preview', 'Vorschau'],
