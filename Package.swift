@@ -747,16 +747,16 @@ let targets: [Target] = [
         "Features/Insight",
         named: "InsightFeature",
         uses: [
-            "CInsightConsole", "CommandLineClient", "Console", "FeatureKit", "HTTPAPI", "HTTPMessages", "Identifiers",
-            "Insight", "InsightCommands", "JSON", "LakeFeature", "LakeTables", "Parquet", "ProcessEngine", "ProcessKit",
-            "StateMachine",
+            "CInsightConsole", "CommandLineClient", "Console", "EventReading", "EventStream", "FeatureKit", "Gateway",
+            "HTTPAPI", "HTTPMessages", "Identifiers", "Identity", "Insight", "InsightCommands", "JSON", "LakeFeature",
+            "LakeTables", "Parquet", "ProcessEngine", "ProcessKit", "StateMachine",
         ]
     ),
     .library(
         "Features/Insight/Commands",
         named: "InsightCommands",
         .cold,
-        uses: ["CommandLineClient", "CommandParsing", "JSON"]
+        uses: ["CommandLineClient", "CommandParsing", "JSON", "ProcessKit"]
     ),
     .clang("Features/Insight/Console", named: "CInsightConsole", exclude: ["assets"]),
     .library("Features/Insight/Model", named: "Insight"),

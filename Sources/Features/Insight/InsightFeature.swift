@@ -5,11 +5,11 @@ import FeatureKit
 package import HTTPAPI
 import InsightCommands
 
-/// Statistics and forecasts from the history, and event logs from the lake. It stores nothing.
+/// Stories, statistics and forecasts from the history, and event logs from the lake. It stores nothing.
 package struct InsightFeature: Feature {
     package init() {}
 
-    package var routes: [Route] { [ReportRoute.route, ForecastRoute.route, EventLogRoute.route] }
-    package var commands: Subcommands { [.processes: [InsightCommand.self, ForecastCommand.self]] }
+    package var routes: [Route] { [ReportRoute.route, ForecastRoute.route, EventLogRoute.route, StoryRoute.route] }
+    package var commands: Subcommands { [.processes: [StoryCommand.self, InsightCommand.self, ForecastCommand.self]] }
     package var console: ConsoleFiles? { ConsoleFiles(insightConsoleFiles) }
 }

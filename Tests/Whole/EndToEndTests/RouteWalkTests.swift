@@ -171,7 +171,7 @@ import Testing
             for route in Self.guarded where !Self.forAll.contains(route.name) && !route.pattern.contains("/me/") {
                 let reply = try await Self.ask(route, keys, as: spy)
                 if route.pattern == "/v2/audit-logs/search" {
-                    #expect(reply.json.items.allSatisfy { $0.text("actorId") == "spy" }, "\(reply)")
+                    #expect(reply.json.items.allSatisfy { $0.text("tenantId") == "south" }, "\(reply)")
                 } else if route.pattern.contains("Key}"), !Self.clusterKeys.contains(where: route.pattern.contains) {
                     #expect(reply.status == 404, "\(route.name): \(reply)")
                 } else {

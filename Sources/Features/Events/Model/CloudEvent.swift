@@ -114,6 +114,8 @@ package struct EventSelection: Sendable {
     package var types: [String]
     /// Nil for all events.
     package var access: Access?
+    /// Saves rendering the events of other instances. It is not sent to other nodes, so the reader filters again.
+    package var instances: Set<Key>?
 
     package init(types: [String] = [], access: Access? = nil) { (self.types, self.access) = (types, access) }
 

@@ -84,7 +84,9 @@ package struct EventSink {
         needs permission: Permission = .readInstance,
         members: (inout JSONWriter) -> Void = { _ in }
     ) {
-        guard selection.includes(type: type) else { return }
+        guard selection.includes(type: type), selection.instances?.contains(instanceKey ?? Key(0)) != false else {
+            return
+        }
         var event = CloudEvent()
         (event.type, event.subject, event.instanceKey) = (type, subject(), instanceKey)
         (event.tenantID, event.permission, event.resourceID) = (owner.tenantID, permission, owner.resourceID)

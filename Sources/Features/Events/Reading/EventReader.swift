@@ -35,7 +35,7 @@ package final class EventReader: NodeService {
         streams = node.groups.possible.map { PlacedStream($0, node) }
     }
 
-    private var visibleStreams: ArraySlice<PlacedStream> { streams[...groups.instances.count] }
+    var visibleStreams: ArraySlice<PlacedStream> { streams[...groups.instances.count] }
 
     package var groupIDs: [GroupID] { visibleStreams.map(\.runner.group) }
 
@@ -124,7 +124,7 @@ package final class EventReader: NodeService {
         return try await readOnce(stream[...], after: cursor, EventSelection(), limit: limit, isLinearizable: false)
     }
 
-    private func readOnce(
+    func readOnce(
         _ wanted: ArraySlice<PlacedStream>,
         after cursor: EventCursor,
         _ selection: EventSelection,

@@ -42,11 +42,11 @@ struct AuditedRoute: Sendable {
     /// After a 504 the change may have been applied, so it is logged like a successful one.
     static func hasFailed(_ status: Int) -> Bool { status >= 400 && status != 504 }
 
-    /// The entry for a request with this status; nil if it leaves none.
-    func entry(for call: Call, status: Int) -> AuditRecord? {
+    /// The entries for a request with this status: at most one, unless it touches several tenants.
+    func entries(for call: Call, status: Int) -> [AuditRecord] {
         let isTrial = self.hasDryRun && (try? call.isDryRun()) == true
-        guard self.isChange && !isTrial || [401, 403, 429].contains(status) else { return nil }
-        guard let facts = call.note?.facts else { return nil }
+        guard self.isChange && !isTrial || [401, 403, 429].contains(status) else { return [] }
+        guard let facts = call.note?.facts else { return [] }
         var entry = self.template
         (entry.time, entry.source, entry.status) = (SystemClock.now, call.peer.address, Int64(status))
         entry.result = status < 400 ? "SUCCESS" : "FAIL"
@@ -75,13 +75,22 @@ struct AuditedRoute: Sendable {
         let isSame = named.count == 1 && related == named.first
         entry.relatedEntityKey = isSame ? nil : related.map { Problem.shortened($0, to: Self.textBytes) }
         entry.entityDescription = facts.description.map { Problem.shortened($0, to: Self.descriptionBytes) }
-        if entry.category != "ADMIN" {
-            // A command that names only a key does not state its tenant, but a caller with one tenant can act in no
-            // other.
-            let tenants = facts.access.flatMap { $0.isAdministrator ? nil : $0.tenants } ?? []
-            entry.tenantID = facts.tenantID ?? (tenants.count == 1 ? tenants[0] : nil)
+        let tenants = Self.tenants(of: entry, facts)
+        return (tenants.isEmpty ? [nil] : tenants).map {
+            entry.tenantID = $0
+            return entry
         }
-        return entry
+    }
+
+    private static func tenants(of entry: AuditRecord, _ facts: AuditNote.Facts) -> [String?] {
+        guard entry.category != "ADMIN" else {
+            // Its members and its quota.
+            return entry.entityType == EntityKind.tenant.word && entry.result == "SUCCESS" ? [entry.entityKey] : []
+        }
+        if let stated = facts.tenantID { return [stated] }
+        // A caller with one tenant can act in no other.
+        let own = facts.access.flatMap { $0.isAdministrator ? nil : $0.tenants } ?? []
+        return own.count == 1 ? own : facts.touched
     }
 }
 

@@ -76,9 +76,10 @@ package final class Gatekeeper: Gate {
     package func auditor(for route: Route) -> Auditor {
         let audited = AuditedRoute(route)
         return { [audit] call, status in
-            guard let entry = audited.entry(for: call, status: status) else { return }
-            audit.add(entry, isFolded: audited.isFolded || AuditedRoute.hasFailed(status))
-            if entry.trail == .administration { await audit.settle() }
+            for entry in audited.entries(for: call, status: status) {
+                audit.add(entry, isFolded: audited.isFolded || AuditedRoute.hasFailed(status))
+                if entry.trail == .administration { await audit.settle() }
+            }
         }
     }
 

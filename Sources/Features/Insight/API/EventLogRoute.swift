@@ -7,7 +7,7 @@ import Parquet
 import StateMachine
 
 /// Streams the lake's rows that an event log is made of, as JSON lines. The client groups them by instance, so that an
-/// export of any size needs neither memory nor disk space here.
+/// export needs no disk space here, and no memory beyond the keys of its instances.
 enum EventLogRoute {
     private static let contentType = "application/x-ndjson"
 
@@ -80,12 +80,13 @@ private struct EventLogRows: Sendable {
     func send(_ period: Period, to feed: FeedWriter) async {
         var last = JSONValue(members: ["isComplete": .bool(true)])
         do {
-            if let firstStart = try await send(Self.instances, endedIn: period, to: feed) {
+            var sent: [Permission: Set<Int64>] = [:]
+            if let firstStart = try await send(Self.instances, endedIn: period, to: feed, &sent) {
                 // Tables are committed one by one. After this, the others have all about the instances that were sent.
                 try await call.flushLake()
                 var wider = period
                 wider.from = firstStart
-                for source in Self.parts { _ = try await send(source, endedIn: wider, to: feed) }
+                for source in Self.parts { _ = try await send(source, endedIn: wider, to: feed, &sent) }
             }
         } catch {
             let detail = (error as? Problem)?.detail ?? "\(error)"
@@ -94,21 +95,36 @@ private struct EventLogRows: Sendable {
         _ = await feed.send(last.serialized() + [UInt8(ascii: "\n")])
     }
 
+    /// A step has the process that its instance had at the time, which a migration may have changed since. So steps
+    /// are chosen by their instance.
+    ///
+    /// - Parameter sent: the instances that were sent, by what the caller may read of them.
     /// - Returns: the earliest start of the rows that were sent.
-    private func send(_ source: Source, endedIn period: Period, to feed: FeedWriter) async throws -> Int64? {
+    private func send(
+        _ source: Source,
+        endedIn period: Period,
+        to feed: FeedWriter,
+        _ sent: inout [Permission: Set<Int64>]
+    ) async throws -> Int64? {
         let names = Self.common + source.columns
         let (kinds, startColumn) = (names.map(Kind.init), names.firstIndex(of: "started_at"))
         let access = call.access
         var firstStart: Int64?
+        let isChoosing = processID != nil || access?.isAdministrator == false
+        let chosen = isChoosing && source.table != .instances ? sent[source.permission, default: []] : nil
+        let permissions = isChoosing && chosen == nil ? Set(Self.parts.map(\.permission)) : []
         try await lake.scan(source.table, columns: names, from: period.from, to: period.to) { columns in
             guard await call.isStillAdmitted() else { throw Problem.forbidden("Your permissions have changed") }
             var piece: [UInt8] = []
             for row in 0..<columns[0].count {
                 guard let end = columns[3].integer(at: row), period.contains(end / 1_000),
-                    let process = columns[1].text(at: row), processID == nil || process == processID,
+                    let key = columns[0].integer(at: row), let process = columns[1].text(at: row),
                     let tenant = columns[2].text(at: row), tenantID == nil || tenant == tenantID,
-                    access?.belongs(to: tenant) != false, access?.allows(source.permission, on: process) != false
+                    access?.belongs(to: tenant) != false, chosen?.contains(key) ?? isWanted(process)
                 else { continue }
+                for permission in permissions where access?.allows(permission, on: process) != false {
+                    sent[permission, default: []].insert(key)
+                }
                 if let startColumn {
                     firstStart = min(firstStart ?? .max, (columns[startColumn].integer(at: row) ?? 0) / 1_000)
                 }
@@ -127,6 +143,10 @@ private struct EventLogRows: Sendable {
             guard await feed.send(piece + [UInt8(ascii: "\n")]) else { throw CancellationError() }
         }
         return firstStart
+    }
+
+    private func isWanted(_ process: String) -> Bool {
+        (processID ?? process) == process && call.access?.allows(.readInstance, on: process) != false
     }
 
     private enum Kind {

@@ -23,6 +23,12 @@ static const void *const files[] = {
     "assets/pages/insight.mjs", (const unsigned char[]){
 #embed "assets/pages/insight.mjs"
     , 0},
+    "assets/pages/story.mjs", (const unsigned char[]){
+#embed "assets/pages/story.mjs"
+    , 0},
+    "assets/texts/story.mjs", (const unsigned char[]){
+#embed "assets/texts/story.mjs"
+    , 0},
     "assets/texts/insight.mjs", (const unsigned char[]){
 #embed "assets/texts/insight.mjs"
     , 0},

@@ -315,6 +315,7 @@ enum BatchRoutes {
         _ search: SearchRequest,
         _ call: Call
     ) async throws -> Key {
+        await call.noteTenants(foundBy: search)
         guard case .made(let key, _) = try await call.submit(command) else {
             throw Call.unexpectedAnswer(command.name)
         }

@@ -131,7 +131,7 @@ struct RecordCommand: AsyncParsableCommand {
                 )
             }
             let items = try SearchPage(page).items
-            events += items
+            events += items.filter { !$0.eventType.hasPrefix("timer.") && !$0.eventType.hasPrefix("message.") }
             let hasEnded = items.contains {
                 $0.text("subject") == key.text && ["instance.completed", "instance.terminated"].contains($0.eventType)
             }

@@ -10,6 +10,8 @@ package final class AuditNote: Sendable {
         package var entity: String?
         package var related: String?
         package var tenantID: String?
+        /// The tenants of what the request names, for when its result states none.
+        package var touched: [String] = []
         package var description: String?
         /// Whether the caller has shown the lease of a job.
         package var isOfJob = false
@@ -33,6 +35,7 @@ package final class AuditNote: Sendable {
     package func set(entity: String) { self.state.withLock { $0.entity = entity } }
     /// The reason for a change, or the rule that denied it.
     package func set(description: String) { self.state.withLock { $0.description = description } }
+    func set(touched tenants: [String]) { self.state.withLock { $0.touched = tenants } }
     func setIsOfJob() { self.state.withLock { $0.isOfJob = true } }
     package func set(related: String) { self.state.withLock { $0.related = related } }
     package func set(tenantID: String) { self.state.withLock { $0.tenantID = tenantID } }

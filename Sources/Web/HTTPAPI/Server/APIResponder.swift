@@ -163,6 +163,7 @@ final class APIResponder: Sendable {
             // Only now, so that an unauthenticated upload is never read back.
             if !call.request.content.isWhole { try await call.request.content.load() }
             if let shape = self.table.routes[position].requestShape { call.requestShape = shape }
+            if call.spansTenants { await call.noteTenant(touchedBy: self.table.routes[position]) }
             let handler = self.table.routes[position].handler
             var response = try await handler(call)
             if response.isWrittenJSON, call.has(.fractionsAsDoubles) {

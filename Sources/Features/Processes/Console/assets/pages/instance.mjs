@@ -27,6 +27,7 @@ import {
 import { calls, elements, incidents, jobs, waits } from './instance-parts.mjs';
 import { arrived } from './messages.mjs';
 import { loadRegions, regions } from './regions.mjs';
+import { refreshStory, story } from './story.mjs';
 import { loadTree, tree } from './tree.mjs';
 import { variables } from './variables.mjs';
 import { explanation, loadWaiting } from './waiting.mjs';
@@ -115,6 +116,7 @@ async function load(reader, console) {
     });
     reader.signal.throwIfAborted();
     refreshForecast(console, instance, own.activity);
+    refreshStory(console, key);
     const activity = withEarlierFlows(own.activity, own.drawn.model, lists.changes);
     // Its jobs then wait for another group, not for a worker.
     if (lists.waits?.lookups?.items.length > 0) lists.waiting = [];
@@ -294,6 +296,7 @@ function view(console) {
         decisions(console, data),
         jobs(console, data),
         data.messages.items.length > 0 && arrived(console, data.messages),
+        story(console),
         data.audit?.items?.length > 0 &&
             card(
                 t('page.audit'),

@@ -1,0 +1,40 @@
+package import EventStream
+package import Identifiers
+import Node
+package import StateMachine
+
+extension EventReader {
+    /// Reads one page of the events of some instances. Only their groups are read, and other events are not rendered.
+    ///
+    /// - Parameter end: the time at which the last of them has ended; the batch is at its end once that is passed.
+    /// - Throws: `EventStreamError`, also if one of the groups cannot be read.
+    package func read(of instances: Set<Key>, after cursor: EventCursor, until end: GroupTime?, as access: Access?)
+        async throws -> EventBatch
+    {
+        var selection = EventSelection(access: access)
+        selection.instances = instances
+        let groups = Set(instances.map(\.group))
+        let open = visibleStreams.filter { groups.contains($0.runner.group) }
+        var batch = EventBatch(cursor: cursor)
+        for stream in open {
+            let group = stream.runner.group
+            var isPassed: Bool { end.map { batch.cursor[group].time > $0 } ?? false }
+            guard !isPassed else { continue }
+            let page = try await readOnce(
+                [stream],
+                after: batch.cursor,
+                selection,
+                limit: Self.eventLimit,
+                isLinearizable: true
+            )
+            guard page.unavailableGroups.isEmpty else {
+                throw EventStreamError.unavailable("group \(group) cannot be read")
+            }
+            // Another node has sent the events of all instances.
+            batch.events += page.events.filter { $0.instanceKey.map(instances.contains) == true }
+            batch.cursor = page.cursor
+            if !page.isAtEnd, !isPassed { batch.isAtEnd = false }
+        }
+        return batch
+    }
+}

@@ -1,0 +1,76 @@
+import CommandLineClient
+package import CommandParsing
+import JSON
+import ProcessKit
+
+package struct StoryCommand: AsyncParsableCommand {
+    package static let configuration = CommandConfiguration(
+        commandName: "story",
+        abstract: "Show who did what to a process instance, and when.",
+        discussion: """
+            Lists who started, approved, reassigned, migrated or changed the instance and those that it called, with \
+            their messages, timers and incidents. Readers of the audit log also see the requests that were refused.
+
+            Example:
+              thalweg story 2251799813685252
+            """
+    )
+    private static let gapTexts = [
+        "EVENTS": "The oldest events are no longer kept. For their time, the story has only starts, completed tasks, "
+            + "recorded changes and the audit log's entries.",
+        "TASKS": "User tasks are left out. Ask an administrator for READ_USER_TASK on the process.",
+        "CALLED_INSTANCES": "Only the first 10,000 called instances are included.",
+    ]
+
+    @Argument(help: "Key of the process instance.", transform: KeyArgument.argument)
+    var key: KeyArgument
+
+    @OptionGroup var common: CommonOptions
+
+    package init() {}
+
+    package func run() async throws {
+        try await common.perform { session in
+            let (items, gaps) = try await session.withProgress({ "reading the story" }) { try await self.read(session) }
+            let result = JSONValue(members: ["items": .array(items), "gaps": .array(gaps.map { .string($0) })])
+            try session.show(result) { lines(items) }
+            for gap in gaps { Console.note(Self.gapTexts[gap] ?? gap) }
+        }
+    }
+
+    private func read(_ session: Session) async throws -> (items: [JSONValue], gaps: [String]) {
+        var (items, gaps, query) = ([JSONValue](), Set<String>(), "")
+        while true {
+            let path = "/process-instances/\(key.text)/story" + query
+            let page = try await session.connection.send(
+                session.request(.get, path: path, nil, about: "process instance \(key)")
+            )
+            items += page.member("items")?.arrayValue ?? []
+            gaps.formUnion(page.member("gaps")?.arrayValue?.compactMap(\.stringValue) ?? [])
+            guard page.member("hasMore") == .bool(true) else {
+                return (items.sorted { $0.text("time") < $1.text("time") }, gaps.sorted())
+            }
+            query = "?after=" + page.text("cursor").percentEncoded
+        }
+    }
+
+    /// Nothing is cut to the terminal's width, because a reason is what an auditor reads.
+    private func lines(_ items: [JSONValue]) -> [String] {
+        let rows =
+            [["TIME", "WHO", "WHAT", "ON", "DETAIL"]]
+            + items.map { item in
+                let called = item.text("processInstanceKey") == key.text ? "" : item.text("processInstanceKey")
+                return [
+                    TerminalText.timestamp(item.text("time")), item.member("actor")?.stringValue ?? "-",
+                    item.text("action"),
+                    [called, item.text("elementId")].filter { !$0.isEmpty }.joined(separator: " "),
+                    item.text("detail"),
+                ].map(TerminalText.sanitized)
+            }
+        let widths = (0..<4).map { column in rows.map { $0[column].count }.max() ?? 0 }
+        return rows.map { row in
+            let line = zip(row, widths).map { $0 + String(repeating: " ", count: $1 + 2 - $0.count) }.joined() + row[4]
+            return String(line.reversed().drop { $0 == " " }.reversed())
+        }
+    }
+}
