@@ -454,7 +454,7 @@ let targets: [Target] = [
     .library(
         "Features/Alarms/Health",
         .cold,
-        uses: ["Alarms", "Identifiers", "JSON", "RaftCore", "Records", "StateMachine"]
+        uses: ["Alarms", "Gateway", "Identifiers", "JSON", "RaftCore", "Records", "StateMachine"]
     ),
     .library(
         "Features/Alarms/Model",
@@ -1169,7 +1169,10 @@ let targets: [Target] = [
     .tests("Features/GRPCMessagesTests", uses: ["GRPCMessages", "Protobuf"]),
     .tests(
         "Features/HealthTests",
-        uses: ["Alarms", "BackupCore", "Health", "Identifiers", "PlainState", "Randomness", "Records", "StateMachine"]
+        uses: [
+            "Alarms", "BackupCore", "Gateway", "Health", "Identifiers", "PlainState", "Randomness", "Records",
+            "StateMachine",
+        ]
     ),
     .tests(
         "Features/IdentityModuleTests",

@@ -10,7 +10,8 @@ import StateMachine
 struct ClusterChecks {
     private static let day: Int64 = 86_400_000
     /// In milliseconds. The difference to this machine includes the time of a response.
-    private static let clockLimit = (nodes: 500, client: Int64(5_000))
+    private static let clockLimit: Int64 = 5_000
+    private static let clockFix = "Run a time service on every machine, and check it with 'chronyc tracking'."
     /// Alarms that have a check of their own here, or that are about processes rather than the installation.
     private static let otherAlarms: Set = [
         "node-down", "node-away", "disk-space", "certificate-expiry", "jobs-unattended", "incidents", "run-failed",
@@ -29,7 +30,7 @@ struct ClusterChecks {
             return [Diagnosis("server", "The server cannot be checked: \(Self.text(of: error))", fix: fix)]
         }
         let checks = [
-            ("peers", members), ("backups", backups), ("sandbox", sandboxes), ("alarms", alarms),
+            ("health", health), ("peers", members), ("backups", backups), ("sandbox", sandboxes), ("alarms", alarms),
             ("tokens", strayTokens), ("schedules", schedules), ("jobs", JobChecks(connection: connection).all),
         ]
         for (name, check) in checks {
@@ -70,13 +71,25 @@ struct ClusterChecks {
         let checkup = try await connection.send(request("/checkup"))
         var found = (checkup.member("findings")?.arrayValue ?? []).map(Diagnosis.init(json:))
         let offset = abs(SystemClock.now.rawValue - Int64(checkup.member("time")?.integerValue ?? 0))
-        if offset > Self.clockLimit.client { found.append(Self.clock("this machine", by: Int(offset))) }
+        if offset > Self.clockLimit {
+            let problem = "The clock of this machine differs from the server's by \(offset) ms."
+            found.append(Diagnosis("clock", problem, fix: Self.clockFix))
+        }
         return found
     }
 
-    private static func clock(_ subject: String, by offset: Int) -> Diagnosis {
-        let fix = "Run a time service on both, and check it with 'chronyc tracking' or 'timedatectl'."
-        return Diagnosis("clock", "The clock of \(subject) differs from the server's by \(offset) ms.", fix: fix)
+    /// The server's findings, without those that the checks of peers and alarms show in more detail.
+    private func health() async throws -> [Diagnosis] {
+        let status = try await connection.send(request("/cluster/status"))
+        return (status.member("findings")?.arrayValue ?? []).compactMap { finding in
+            // Release 0.5.0 names no subject.
+            let (subject, text) = (finding.member("subject")?.stringValue ?? "replication", finding.text("text"))
+            guard !["peers", "hold", "storage"].contains(subject) else { return nil }
+            let fix = "Wait if 'thalweg cluster status' shows progress. Otherwise check the nodes' network and disks."
+            let problem = "\(text.prefix(1).uppercased())\(text.dropFirst())."
+            let fixes = ["clock": Self.clockFix, "voters": "Add a voter, or remove one."]
+            return Diagnosis(subject, problem, fix: fixes[subject] ?? fix)
+        }
     }
 
     private func members() async throws -> [Diagnosis] {
@@ -90,16 +103,7 @@ struct ClusterChecks {
                 found.append(Diagnosis("peers", "Node \(node) at \(member.text("address")) is unreachable.", fix: fix))
                 continue
             }
-            if case let reason = member.text("healthReason"), !reason.isEmpty {
-                let fix =
-                    "Wait if 'thalweg cluster status' shows progress. Otherwise check the node's network and disk."
-                found.append(Diagnosis("replication", "N\(reason.dropFirst()).", fix: fix))
-            }
             let figures = try response.document()
-            if let offset = member.member("clockOffsetMilliseconds")?.integerValue, abs(offset) > Self.clockLimit.nodes
-            {
-                found.append(Self.clock("node \(node)", by: abs(offset)))
-            }
             let space = ["diskAvailableBytes", "diskTotalBytes"].compactMap { UInt64(figures.digits($0)) }
             if node != own, space.count == 2 {
                 found += MachineChecks.freeSpace(space[0], of: space[1], "The disk of node \(node)")

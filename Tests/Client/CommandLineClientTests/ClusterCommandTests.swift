@@ -21,15 +21,13 @@ private func membersBody(_ members: [(Int, String, Bool, Int?)]) -> String {
 }
 
 private func statusBody(
-    leader: String = "1",
-    notReady: String = "null",
-    lag: String = "null",
+    verdict: String = #""verdict":"healthy","findings":[],"#,
     cluster: String = "9f3c01d2a4b56e78",
     level: String = ""
 ) -> String {
     """
-    {"clusterId":"\(cluster)","nodeId":2,"version":"1.0.0","notReadyReason":\(notReady),"lagReason":\(lag),\(level)"groups":[\
-    {"group":1,"leader":\(leader),"role":"follower","isHealthy":true,"term":4,"commitIndex":17,"appliedIndex":16,\
+    {"clusterId":"\(cluster)","nodeId":2,"version":"1.0.0",\(verdict)\(level)"groups":[\
+    {"group":1,"leader":1,"role":"follower","isHealthy":true,"term":4,"commitIndex":17,"appliedIndex":16,\
     "behind":1204,"leaderSilenceMilliseconds":90,"digest":"00ff","digestIndex":15}]}
     """
 }
@@ -46,7 +44,7 @@ private func view(_ members: [(Int, String, Bool, Int?)], status: String = statu
     @Test func `a whole cluster is shown on a page that fits`() throws {
         let view = try view([(1, "voter", true, 0), (2, "voter", true, 1_234), (3, "voter", true, nil)])
 
-        #expect(view.verdict == .healthy)
+        #expect(view.verdict?.word == .healthy)
         #expect(
             view.lines(width: 80, style: .plain) == [
                 "HEALTHY  cluster 9f3c01d2a4b56e78, seen by node 2 (1.0.0)", "  survives the loss of any 1 node", "",
@@ -74,7 +72,7 @@ private func view(_ members: [(Int, String, Bool, Int?)], status: String = statu
             [(1, "voter", true, 0), (2, "voter", true, 0), (3, "voter", true, 0)] as [(Int, String, Bool, Int?)]
         let view = try view(members, status: statusBody(level: fields))
 
-        #expect(view.verdict == .healthy)
+        #expect(view.verdict?.word == .healthy)
         #expect(view.lines(width: 80, style: .plain)[1] == line)
     }
 
@@ -97,7 +95,7 @@ private func view(_ members: [(Int, String, Bool, Int?)], status: String = statu
         view.placement = try JSONText.parse(Array(#"{"isSettled":false,"moves":[{"group":2,"state":"moving"}]}"#.utf8))
 
         #expect(view.lines(width: 80, style: .plain)[1] == "  placement: moving group 2; 1 move to go")
-        #expect(view.verdict == .healthy && view.document.member("placement") == view.placement)
+        #expect(view.verdict?.word == .healthy && view.document.member("placement") == view.placement)
     }
 
     @Test(arguments: [(3, 0, 1), (3, 1, 0), (3, 2, nil), (5, 0, 2), (5, 2, 0)] as [(Int, Int, Int?)])
@@ -125,38 +123,13 @@ private func view(_ members: [(Int, String, Bool, Int?)], status: String = statu
         #expect(done.isAtRest)
     }
 
-    @Test func `a node that lags says so, and the cluster is not quite well`() throws {
-        let status = statusBody(lag: #""node 2 is behind by 1204 entries""#)
-        let view = try view([(1, "voter", true, 0), (2, "voter", true, nil), (3, "voter", true, nil)], status: status)
+    @Test func `the server's verdict is printed, whatever the members look like`() throws {
+        let verdict = #""verdict":"unhealthy","findings":[{"text":"nothing can be committed\u001b"}],"#
+        let members = (1...3).map { ($0, "voter", true, 0 as Int?) }
+        let lines = try view(members, status: statusBody(verdict: verdict)).lines(width: 80, style: .plain)
 
-        #expect(view.verdict == .degraded)
-        #expect(view.findings.map(\.text) == ["node 2 is behind by 1204 entries"])
-    }
-
-    @Test(
-        arguments: [
-            ([true, true, true], "1", "null", .healthy, ""),
-            ([true, true, false], "1", "null", .degraded, "the loss of one more stops the cluster"),
-            ([true, false, false], "null", "null", .unhealthy, "group 1 has no leader"),
-            ([true, true, false], "null", "null", .unhealthy, "group 1 has no leader"),
-            ([true, false, false], "1", "null", .unhealthy, "no quorum: 1 of 3 voters"),
-            ([true, true, true], "1", "\"the disk is full\"", .unhealthy, "takes no commands: the disk is full"),
-            ([true, true], "1", "null", .degraded, "two voters tolerate no failure, just like one"),
-        ] as [([Bool], String, String, ClusterStatus.Verdict, String)]
-    )
-    func `the verdict follows from members and groups`(
-        _ connected: [Bool],
-        _ leader: String,
-        _ notReady: String,
-        _ verdict: ClusterStatus.Verdict,
-        _ finding: String
-    ) throws {
-        let members = connected.enumerated().map { ($0 + 1, "voter", $1, nil as Int?) }
-        let view = try view(members, status: statusBody(leader: leader, notReady: notReady))
-
-        #expect(view.verdict == verdict)
-        #expect(finding.isEmpty || view.findings.contains { $0.text.contains(finding) }, "\(view.findings)")
-        #expect(verdict != .unhealthy || !view.findings.contains { $0.text.contains("one more") })
+        #expect(lines[0].hasPrefix("UNHEALTHY  cluster"))
+        #expect(lines[1].hasPrefix("  - nothing can be committed") && !lines[1].contains("\u{1B}"))
     }
 
     @Test(
@@ -416,11 +389,13 @@ private func view(_ members: [(Int, String, Bool, Int?)], status: String = statu
         }
     }
 
-    @Test(arguments: [("1", 0), ("null", 1)])
-    func `an unhealthy cluster is exit code 1`(_ leader: String, _ code: Int) async throws {
+    /// Without a verdict, as from release 0.5.0, Camunda's status counts.
+    @Test(arguments: [("degraded", "DOWN", 0), ("unhealthy", "HEALTHY", 1), ("", "DEGRADED", 0), ("", "DOWN", 1)])
+    func `an unhealthy cluster is exit code 1`(_ verdict: String, _ plain: String, _ code: Int) async throws {
         let members = membersBody([(1, "voter", true, 0), (2, "voter", true, 0), (3, "voter", true, 0)])
+        let status = statusBody(verdict: #""verdict":"\#(verdict)","status":"\#(plain)","#)
         let script: @Sendable (SeenRequest) -> ScriptedAnswer = {
-            ScriptedAnswer(body: $0.uri.hasSuffix("/status") ? statusBody(leader: leader) : members)
+            ScriptedAnswer(body: $0.uri.hasSuffix("/status") ? status : members)
         }
         try await ScriptedServer.with(script) { server in
             #expect(await run(["status"], at: server) == code)

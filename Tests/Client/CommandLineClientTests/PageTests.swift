@@ -144,7 +144,7 @@ import Testing
 
     private func status(
         _ nodes: [String],
-        code: Int = 204,
+        verdict: ServerVerdict = .init(word: .healthy),
         size: Int = 3,
         partitions: Int = 1,
         incidents: Int? = 0
@@ -155,7 +155,7 @@ import Testing
             """
         return ClusterStatus(
             address: "http://h:1",
-            statusCode: code,
+            verdict: verdict,
             topology: try JSONText.parse(Array(text.utf8)),
             counts: [
                 .init(title: "Active instances", name: "activeInstances", value: 12_345, hint: "h", isTrouble: false),
@@ -164,13 +164,12 @@ import Testing
         )
     }
 
-    @Test func `three nodes with a leader are healthy`() throws {
+    @Test func `the page has the verdict, the nodes and the numbers`() throws {
         let status = try self.status([
             self.node(0, self.partition(1, "leader")), self.node(1, self.partition(1, "follower")),
             self.node(2, self.partition(1, "follower")),
         ])
 
-        #expect(status.verdict == .healthy)
         #expect(
             status.lines(width: nil, style: .plain) == [
                 "HEALTHY  http://h:1, API of Camunda 1.0.0",
@@ -184,32 +183,6 @@ import Testing
                 "Open incidents         0",
             ]
         )
-    }
-
-    @Test func `a missing node or a sick follower degrades`() throws {
-        let missing = try self.status([
-            self.node(0, self.partition(1, "leader")), self.node(1, self.partition(1, "follower")),
-        ])
-        let sick = try self.status(
-            [self.node(0, self.partition(1, "leader")), self.node(1, self.partition(1, "follower", "dead"))],
-            size: 2
-        )
-
-        #expect(missing.verdict == .degraded)
-        #expect(missing.findings.map { $0.text } == ["1 of 3 nodes are missing"])
-        #expect(sick.findings.map { $0.text } == ["group 1 is dead on node 1"])
-    }
-
-    @Test func `no leader, a sick leader, a lost partition or a refusing server are unhealthy`() throws {
-        let leaderless = try self.status([self.node(0, self.partition(1, "follower"))], size: 1)
-        let sick = try self.status([self.node(0, self.partition(1, "leader", "unhealthy"))], size: 1)
-        let lost = try self.status([self.node(0, self.partition(1, "leader"))], size: 1, partitions: 2)
-        let refusing = try self.status([self.node(0, self.partition(1, "leader"))], code: 503, size: 1)
-
-        #expect(leaderless.findings.map { $0.text } == ["group 1 has no leader"])
-        #expect(sick.verdict == .unhealthy)
-        #expect(lost.findings.map { $0.text } == ["1 of 2 groups are on no known node"])
-        #expect(refusing.verdict == .unhealthy)
     }
 
     @Test func `trouble points to the command that shows more, an unknown number says so`() throws {
@@ -226,16 +199,17 @@ import Testing
     }
 
     @Test func `only an unhealthy cluster fails the command, a degraded one when asked`() {
-        #expect(!StatusCommand.isFailure(.healthy, isStrict: true))
-        #expect(!StatusCommand.isFailure(.degraded, isStrict: false))
-        #expect(StatusCommand.isFailure(.degraded, isStrict: true))
-        #expect(StatusCommand.isFailure(.unhealthy, isStrict: false))
+        #expect(!ServerVerdict(word: .healthy).isFailure(isStrict: true))
+        #expect(!ServerVerdict(word: .degraded).isFailure(isStrict: false))
+        #expect(ServerVerdict(word: .degraded).isFailure(isStrict: true))
+        #expect(ServerVerdict(word: .unhealthy).isFailure(isStrict: false))
     }
 
     @Test func `the document holds verdict, findings and numbers`() throws {
-        let document = try self.status([], code: 503, size: 0, partitions: 0, incidents: nil).document
+        let verdict = ServerVerdict(word: .unhealthy, findings: ["why"])
+        let document = try self.status([], verdict: verdict, size: 0, partitions: 0, incidents: nil).document
 
-        #expect(document.text("verdict") == "unhealthy")
+        #expect(document.text("verdict") == "unhealthy" && document.member("findings") == .array([.string("why")]))
         #expect(document.member("counts")?.member("activeInstances")?.integerValue == 12_345)
         #expect(document.member("counts")?.objectValue?["openIncidents"] == .null)
     }

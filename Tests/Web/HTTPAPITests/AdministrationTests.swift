@@ -83,7 +83,8 @@ import Testing
                 reply.text == """
                     {"clusterId":"cluster-1","epoch":0,"nodeId":3,"version":"0.1.0",\
                     "notReadyReason":null,"lagReason":null,\
-                    "state":"sound","stateReason":null,"featureLevel":1,"supportedFeatureLevel":2,"heldBackBy":[1,4],\
+                    "state":"sound","stateReason":null,"verdict":"healthy","findings":[],\
+                    "featureLevel":1,"supportedFeatureLevel":2,"heldBackBy":[1,4],\
                     "groups":[\
                     {"group":0,"leader":3,"role":"leader","isHealthy":true,"term":1,"commitIndex":1,"appliedIndex":1,\
                     "behind":0,"leaderSilenceMilliseconds":null,"digest":null,"digestIndex":0,\

@@ -39,6 +39,8 @@ package protocol NodeService: Sendable {
     func awaitCopies(until deadline: ContinuousClock.Instant) async -> String?
     /// Why this node is behind with what the service keeps outside the log; nil if it is not. Must not block.
     var lagReason: String? { get }
+    /// Why the groups can commit nothing although they have leaders; nil if some can. Must not block.
+    var standstill: String? { get }
     /// Why a node may not leave the cluster yet; nil if it may.
     func obstacle(toRemoving node: NodeID, timeout: Duration) async -> String?
 }
@@ -59,6 +61,7 @@ extension NodeService {
     package func backlog(of nodes: Set<NodeID>) -> String? { nil }
     package func awaitCopies(until deadline: ContinuousClock.Instant) async -> String? { nil }
     package var lagReason: String? { nil }
+    package var standstill: String? { nil }
     package func obstacle(toRemoving node: NodeID, timeout: Duration) async -> String? { nil }
 }
 

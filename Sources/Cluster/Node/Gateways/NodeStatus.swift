@@ -123,7 +123,7 @@ package struct NodeStatus: StatusGateway {
         }
         if groups.placement.counts == nil { return "this node has not received the placement of groups yet" }
         guard groups.instances.contains(where: hearsLeader) else { return "this node hears no leader of any group" }
-        return damages.trouble ?? timeTrouble
+        return damages.trouble ?? timeTrouble ?? services.lazy.compactMap(\.standstill).first
     }
 
     /// The groups that no node can serve, provided that another group of instances has a leader. They do not affect

@@ -74,6 +74,25 @@ package struct ClusterHealth: Hashable, Sendable {
         return leaders
     }
 
+    /// The latest report of each group's leader.
+    var leads: [GroupID: (leader: NodeID, replica: ReplicaProgress)] {
+        let leaders = leaders
+        var leads: [GroupID: (leader: NodeID, replica: ReplicaProgress)] = [:]
+        for entry in nodes {
+            for replica in entry.heartbeat?.replicas ?? [] where leaders[replica.group] == entry.node {
+                leads[replica.group] = (entry.node, replica)
+            }
+        }
+        return leads
+    }
+
+    /// As the group's leader lists them, if it does.
+    func voters(of lead: ReplicaProgress) -> [NodeID] {
+        lead.followers.isEmpty
+            ? (groups[lead.group] ?? []).filter { $0.isVoter }.map { $0.node }
+            : lead.followers.filter { $0.isVoter }.map { $0.node }
+    }
+
     /// For each group, the highest index that any node knows to be committed.
     package var commitIndexes: [GroupID: LogIndex] {
         let replicas = nodes.flatMap { $0.heartbeat?.replicas ?? [] }

@@ -49,6 +49,7 @@ package struct HealthMonitor: Sendable {
     private var detector = FailureDetector()
     private var watchdog = DiskWatchdog()
     private var chores = ChoreWatch()
+    private var standstills = StandstillDetector()
     private var debouncer = AlarmDebouncer()
     private var keeper = AlarmCoordinator()
     private var lastTick: WallTime
@@ -103,7 +104,8 @@ package struct HealthMonitor: Sendable {
         (awake, lastTick) = (awake(at: now), now)
         let actions = observe(facts) + guardDisk()
         if awake >= commits.next { commits = (commits.later, picture.commitIndexes, awake + Self.lagLimit) }
-        verdict = HealthVerdict(picture, earlierCommits: commits.earlier)
+        let standing = standstills.observe(picture, now: awake)
+        verdict = HealthVerdict(picture, earlierCommits: commits.earlier, standstills: standing)
         if facts.backlog != engine.backlog { engine = (facts.backlog, facts.backlog?.findings(policy) ?? []) }
         chores.observe(facts, picture, now: awake)
         let registry = keeper.ownRegistry ?? shared.registry

@@ -1,7 +1,7 @@
 import Alarms
 package import Identifiers
 
-/// The one verdict on health: a member is healthy if it has the data, as the leaders of its groups see it. Every node
+/// The verdict on the members: one is healthy if it has the data, as the leaders of its groups see it. Every node
 /// derives it from the same reports (`docs/internals/raft.md`).
 package struct HealthVerdict: Sendable {
     /// From best to worst.
@@ -28,6 +28,7 @@ package struct HealthVerdict: Sendable {
         package fileprivate(set) var logDelay: String?
         /// Whether a leader has seen it behind for more than a moment.
         package fileprivate(set) var isLate = false
+        fileprivate(set) var hasStorageTrouble = false
 
         fileprivate init(_ node: NodeID) { self.node = node }
 
@@ -63,16 +64,14 @@ package struct HealthVerdict: Sendable {
     /// The latest report of each group's leader.
     let leads: [GroupID: (leader: NodeID, replica: ReplicaProgress)]
 
+    /// Why a group that has a leader can commit nothing.
+    let standstills: [GroupID: String]
+    /// Why no group of instances can commit, if that is not only for want of leaders.
+    package private(set) var standstill: String?
+
     /// - Parameter earlierCommits: the commit indexes of some seconds ago.
-    init(_ picture: ClusterHealth, earlierCommits: [GroupID: LogIndex] = [:]) {
-        let leaders = picture.leaders
-        var leads: [GroupID: (leader: NodeID, replica: ReplicaProgress)] = [:]
-        for entry in picture.nodes {
-            for replica in entry.heartbeat?.replicas ?? [] where leaders[replica.group] == entry.node {
-                leads[replica.group] = (entry.node, replica)
-            }
-        }
-        self.leads = leads
+    init(_ picture: ClusterHealth, earlierCommits: [GroupID: LogIndex] = [:], standstills: [GroupID: String] = [:]) {
+        (leads, self.standstills) = (picture.leads, standstills)
         let findings = picture.nodes.flatMap { $0.heartbeat?.findings ?? [] }
         hold = findings.first { $0.kind == AlarmKind.held.rawValue }?.summary
         members = picture.nodes.map { Member($0.node) }
@@ -85,11 +84,22 @@ package struct HealthVerdict: Sendable {
             if let heartbeat = entry.heartbeat { Self.judge(&member, byOwn: heartbeat, earlierCommits) }
             members[place] = member
         }
+        if leads.keys.allSatisfy({ $0 == .cluster || standstills[$0] != nil }) { standstill = standstillTexts.last }
     }
 
     package subscript(node: NodeID) -> Member? { members.first { $0.node == node } }
 
     package var isHealthy: Bool { hold == nil && members.allSatisfy { $0.condition == .healthy } }
+
+    /// One for each reason, since a cluster may have many groups.
+    var standstillTexts: [String] {
+        let groups = Dictionary(grouping: standstills.keys.sorted()) { standstills[$0] ?? "" }
+        return groups.sorted { $0.value[0] < $1.value[0] }.map { reason, groups in
+            let names =
+                groups.count > 3 ? "\(groups.count) groups" : groups.map { "group \($0)" }.joined(separator: ", ")
+            return "nothing can be committed in \(names): \(reason)"
+        }
+    }
 
     private static func judgeLiveness(of member: inout Member, _ liveness: Liveness, hasQuorum: Bool) {
         switch liveness {
@@ -153,6 +163,8 @@ package struct HealthVerdict: Sendable {
                 + "it is at entry \(replica.appliedIndex) of \(committed)"
             member.note(.behind, in: replica.group, text)
         }
+        member.hasStorageTrouble = heartbeat.hasStorageTrouble
+        if heartbeat.storesNoEntries { member.note(.behind, "stores no entries: its disk is nearly full") }
         if heartbeat.findings.contains(where: { $0.kind == AlarmKind.replicaLag.rawValue }) {
             member.note(.behind, "lacks the content of some objects")
         }

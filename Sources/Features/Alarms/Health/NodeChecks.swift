@@ -59,8 +59,8 @@ struct NodeChecks {
     private var space: Finding? {
         guard let (available, total) = facts.disk else { return nil }
         if facts.isRefusingCommands {
-            let stopped = facts.isReplicationPaused && !peers.isEmpty ? "executing and replicating" : "executing"
-            return finding(.diskSpace, .critical, "its disk is nearly full, so it has stopped \(stopped) commands")
+            let stopped = facts.isReplicationPaused && !peers.isEmpty ? Heartbeat.replicationStop : "executing commands"
+            return finding(.diskSpace, .critical, "its disk is nearly full, so it has stopped \(stopped)")
         }
         guard available < min(Self.lowDiskBytes, total / 4) else { return nil }
         return finding(.diskSpace, .warning, "only \(available >> 20) MiB are free on its disk")

@@ -33,10 +33,7 @@ package struct StopCheck: Sendable {
     private func obstacle(in group: GroupID, _ picture: ClusterHealth, _ verdict: HealthVerdict) -> String? {
         guard let (leader, lead) = verdict.leads[group] else { return "group \(group) has no known leader" }
         guard !lead.isChangingVoters else { return "group \(group) is changing its voters" }
-        let voters =
-            lead.followers.isEmpty
-            ? (picture.groups[group] ?? []).filter { $0.isVoter }.map { $0.node }
-            : lead.followers.filter { $0.isVoter }.map { $0.node }
+        let voters = picture.voters(of: lead)
         let majority = voters.count / 2 + 1
         let others = voters.filter { $0 != node }
         let doubts = others.map { doubt(about: $0, in: lead, picture, verdict) }

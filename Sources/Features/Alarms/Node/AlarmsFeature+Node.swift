@@ -5,6 +5,7 @@ import CommandParsing
 import EventStream
 import FeatureKit
 import Gateway
+import HTTPAPI
 import Health
 import Identifiers
 package import Node
@@ -62,7 +63,10 @@ package struct AlarmOptions: ParsableArguments, Sendable {
 }
 
 extension NodeHealth: NodeService {
-    func register(in services: inout Services) { services[(any HealthGateway).self] = self }
+    func register(in services: inout Services) {
+        services[(any HealthGateway).self] = self
+        services[(any CallMetrics).self] = VerdictMetric()
+    }
 
     func start() {
         sensors.start()

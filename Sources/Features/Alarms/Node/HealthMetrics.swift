@@ -51,8 +51,6 @@ struct HealthMetrics {
 
     /// What is unknown has no sample.
     private mutating func addVerdict(_ verdict: HealthVerdict) {
-        family("thalweg_cluster_healthy", "1 if every member is known to have the data, and none is held.")
-        sample(verdict.isHealthy && !verdict.members.isEmpty ? 1 : 0)
         family("thalweg_member_healthy", "1 if the member has the data, as its leaders see it.")
         for member in verdict.members where member.condition != .unknown {
             sample(member.condition == .healthy ? 1 : 0, ["peer": "\(member.node)"])

@@ -22,6 +22,8 @@ struct NodeHealth: HealthGateway {
 
     var metricsText: String { HealthMetrics(self, hasTenants: hasTenants).text }
 
+    var standstill: String? { runner.monitor.withLock { $0.verdict.standstill } }
+
     var lagReason: String? {
         let own = runner.monitor.withLock { $0.verdict[$0.picture.observer] }
         return own?.isLate == true ? own?.reason : nil

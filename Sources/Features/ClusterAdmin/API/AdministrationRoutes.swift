@@ -1,3 +1,4 @@
+import AlarmsFeature
 import FeatureKit
 import Gateway
 import HTTPAPI
@@ -17,7 +18,8 @@ enum AdministrationRoutes {
     private static let statusShape: Shape = [
         "clusterId version state": .text, "nodeId epoch featureLevel supportedFeatureLevel": .integer,
         "notReadyReason lagReason stateReason": .text.orNull, "heldBackBy": [.integer], "isLevelKept?": .boolean,
-        "hold?": ["cause reason": .text], "findings?": [["nodeId?": .integer, "text": .text]],
+        "hold?": ["cause reason": .text], "verdict": HealthRoutes.verdictShape,
+        "findings": [HealthRoutes.findingShape],
         "groups": [
             [
                 "group term commitIndex appliedIndex behind digestIndex confirmedIndex": .integer, "role state": .text,
@@ -98,27 +100,23 @@ enum AdministrationRoutes {
     /// This node's view, which may be stale.
     @Sendable
     private static func status(_ call: Call) async throws -> Response {
-        let status = await call.backend.status.clusterStatus()
+        let judgement = await call.judgement()
+        let status = judgement.facts.status
         var writer = JSONWriter()
         writer.beginObject()
         writer.member("clusterId", status.clusterID)
         writer.member("epoch", status.epoch)
         writer.member("nodeId", status.nodeID)
         writer.member("version", status.version)
-        writer.optionalMember("notReadyReason", await call.backend.status.notReadyReason())
-        writer.optionalMember("lagReason", await call.backend.status.lagReason())
+        writer.optionalMember("notReadyReason", judgement.facts.notReadyReason)
+        writer.optionalMember("lagReason", judgement.facts.lagReason)
         let doubt = await call.backend.status.doubt()
         writer.member("state", doubt == nil ? "sound" : "degraded")
         writer.optionalMember("stateReason", doubt)
         if let hold = call.services[HoldService.self]?.hold.standing {
             writer.member("hold", JSONValue(members: ["cause": .string(hold.cause), "reason": .string(hold.reason)]))
         }
-        if let verdict = call.verdict {
-            writer.objects("findings", verdict.findings) { writer, finding in
-                if let node = finding.node { writer.member("nodeId", node.rawValue) }
-                writer.member("text", finding.text)
-            }
-        }
+        judgement.write(to: &writer)
         writer.member("featureLevel", status.featureLevel)
         writer.member("supportedFeatureLevel", status.supportedFeatureLevel)
         if status.isLevelKept { writer.member("isLevelKept", true) }

@@ -1,3 +1,4 @@
+import AlarmsFeature
 import Gateway
 import HTTPAPI
 import HTTPMessages
@@ -87,14 +88,14 @@ enum ClusterRoutes {
     /// All members, with what this node knows of them; a node that has no members yet reports only itself.
     @Sendable
     private static func topology(_ call: Call) async throws -> Response {
-        let status = await call.backend.status.clusterStatus()
-        var members = await call.backend.administration.members()
+        let judgement = await call.judgement()
+        let status = judgement.facts.status
+        var members = judgement.facts.members
         if members.isEmpty {
             members = [MemberStatus(node: status.nodeID, address: "", role: "voter", isConnected: true)]
         }
         // Group 0 keeps the cluster's own state; what clients call partitions are the groups with instances.
         let partitions = status.groups.filter { $0.group > 0 }
-        let verdict = call.verdict
         return .object { writer in
             writer.key("brokers")
             writer.beginArray()
@@ -113,8 +114,7 @@ enum ClusterRoutes {
                     }
                     var replica = member
                     replica.role = role
-                    let condition = verdict?[NodeID(member.node)]?.replicas[partition.group] ?? .healthy
-                    Self.write(partition, of: replica, hasData: condition == .healthy, status, to: &writer)
+                    Self.write(partition, of: replica, judgement, to: &writer)
                 }
                 writer.endArray()
                 writer.member("version", status.version)
@@ -135,18 +135,15 @@ enum ClusterRoutes {
     private static func write(
         _ partition: GroupStatus,
         of member: MemberStatus,
-        hasData: Bool,
-        _ status: ClusterStatus,
+        _ judgement: Judgement,
         to writer: inout JSONWriter
     ) {
-        let isThisNode = member.node == status.nodeID
+        let isThisNode = member.node == judgement.facts.status.nodeID
         let isLeader = isThisNode ? partition.isLeader : partition.leader == member.node
         let isWithoutVote = member.role == "learner" || member.role == "joining"
         let health: String
         if isThisNode || member.isConnected {
-            // An unhealthy leader means that requests fail, which a late report on it does not show.
-            let isHealthy = (hasData || isLeader) && (partition.isHealthy || !isThisNode)
-            health = isHealthy ? "healthy" : "unhealthy"
+            health = judgement.isHealthy(partition, on: member.node, isLeader: isLeader) ? "healthy" : "unhealthy"
         } else {
             health = "dead"
         }
@@ -174,9 +171,10 @@ enum ClusterRoutes {
 
     @Sendable
     private static func clusterStatus(_ call: Call) async throws -> Response {
-        let isDown = await call.backend.status.notReadyReason() != nil
-        let isWhole = await call.backend.administration.members().allSatisfy(\.isConnected)
-        let word = isDown ? "DOWN" : isWhole && call.verdict?.isHealthy != false ? "HEALTHY" : "DEGRADED"
+        let judgement = await call.judgement()
+        // For Camunda's clients, a cluster of which some groups work is not down.
+        let isDown = judgement.facts.notReadyReason != nil
+        let word = isDown ? "DOWN" : judgement.verdict == .healthy ? "HEALTHY" : "DEGRADED"
         var response = Response.json(JSONValue(members: ["status": .string(word)]))
         if isDown { response.status = 503 }
         return response

@@ -8,7 +8,22 @@ import JSON
 
 /// What follows from the verdict on health.
 enum HealthRoutes {
+    static let verdictShape = Shape.words(Judgement.Verdict.allCases.map { "\($0)" })
+    static let findingShape: Shape = [
+        "subject": .words(Judgement.Subject.allCases.map(\.rawValue)), "nodeId?": .integer, "text": .text,
+    ]
+
     static let routes: [Route] = [
+        Route(
+            .GET,
+            "/thalweg/v1/cluster/health",
+            "Get this node's verdict on the cluster, and the reasons for it",
+            needs: .login,
+            gives: ["verdict": verdictShape, "findings": [findingShape]]
+        ) { call in
+            let judgement = await call.judgement()
+            return .object { writer in judgement.write(to: &writer) }
+        },
         Route(
             .GET,
             "/thalweg/v1/cluster/members/{nodeId}/can-stop",
@@ -17,7 +32,7 @@ enum HealthRoutes {
             gives: ["nodeId": .integer, "canStop": .boolean, "reasons": [.text]],
             note: "Takes up to three seconds, and reserves nothing",
             handler: canStop
-        )
+        ),
     ]
 
     @Sendable
@@ -44,17 +59,18 @@ extension Call {
     var verdict: HealthVerdict? { services[(any HealthGateway).self]?.verdict }
 }
 
-extension HealthVerdict {
-    /// Why the cluster is not healthy, with the member that each finding is about.
-    var findings: [(node: NodeID?, text: String)] {
-        var findings: [(node: NodeID?, text: String)] = []
-        if let hold { findings.append((nil, hold)) }
-        for member in members {
-            if let reason = member.reason { findings.append((member.node, reason)) }
+extension Judgement {
+    func write(to writer: inout JSONWriter) {
+        writer.member("verdict", "\(verdict)")
+        writer.objects("findings", findings) { writer, finding in
+            writer.member("subject", finding.subject.rawValue)
+            if let node = finding.node { writer.member("nodeId", node) }
+            writer.member("text", finding.text)
         }
-        return findings
     }
+}
 
+extension HealthVerdict {
     /// Why members may lack data. A lost node whose replicas have been replaced is not waited for.
     var missingData: [String] {
         members.filter { $0.condition != .down || $0.replicas.keys.contains { $0 != .cluster } }.compactMap(\.reason)

@@ -20,6 +20,14 @@ extension APIRequest {
         subject: "the cluster's members"
     )
 
+    static let clusterVerdict = APIRequest(
+        method: .get,
+        root: ownRoot,
+        path: "/cluster/health",
+        timeout: .seconds(5),
+        subject: "the cluster's health"
+    )
+
     static let clusterHealth = APIRequest(
         method: .get,
         root: "/cluster/v2",

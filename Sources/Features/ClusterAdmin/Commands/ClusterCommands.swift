@@ -10,8 +10,8 @@ struct ClusterStatusCommand: AsyncParsableCommand {
             This is the view of the node that you connect to. If in doubt, check another node too.
 
             HEALTHY: no problems. DEGRADED: requests are served, but a member is down, is behind or is not known to \
-            have the data, the cluster is held, or something else needs attention. UNHEALTHY: a group has no leader, \
-            or fewer than a majority of the voters are connected.
+            have the data, the cluster is held, or something else needs attention. UNHEALTHY: a group has no leader \
+            or can commit nothing, or this node takes no commands.
 
             It says how many nodes may fail, whichever they are, before some group stops. With several groups that \
             depends on their replicas, which "thalweg cluster groups balance --replicas" sets.
@@ -42,6 +42,10 @@ struct ClusterStatusCommand: AsyncParsableCommand {
             var view: ClusterView
             do {
                 view = try await session.clusterView()
+                if view.verdict == nil {
+                    view.verdict = try await ServerVerdict(askingPlainly: session.connection)
+                    view.verdict?.findings += ServerVerdict.findings(in: view.status)
+                }
             } catch let failure as ClientFailure {
                 // As with `status`: one code for an unhealthy cluster, whatever the reason.
                 throw ClientFailure(code: .refused, message: failure.message, status: failure.status)
@@ -51,7 +55,7 @@ struct ClusterStatusCommand: AsyncParsableCommand {
             try session.show(view.document) { [view] in
                 view.lines(width: session.terminal.width, style: session.terminal.style)
             }
-            if StatusCommand.isFailure(view.verdict, isStrict: isStrict) {
+            if view.verdict?.isFailure(isStrict: isStrict) != false {
                 throw ClientFailure(code: .refused, message: "")
             }
         }

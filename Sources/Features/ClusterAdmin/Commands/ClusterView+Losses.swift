@@ -23,7 +23,7 @@ extension ClusterView {
     }
 
     var lossLines: [String] {
-        guard let losses = survivableLosses else { return [] }
+        guard let losses = survivableLosses, verdict?.word != .unhealthy else { return [] }
         let more = electorates.joined().allSatisfy(\.isHealthy) ? "" : " more"
         let what = losses == 0 ? "no\(more) node" : "any \(losses)\(more) \(losses == 1 ? "node" : "nodes")"
         return ["  survives the loss of \(what)"] + replicaAdvice

@@ -29,8 +29,6 @@ struct ClusterView: Equatable, Sendable {
         var hasVote: Bool {
             (roles.map(\.role) + [role]).contains { $0 == "voter" || $0 == "leaving" }
         }
-        /// Whether its role differs between groups.
-        var isDivided: Bool { Set(roles.map(\.role)).count > 1 }
 
         init?(_ value: JSONValue) {
             guard let node = value.member("nodeId")?.integerValue else { return nil }
@@ -64,19 +62,19 @@ struct ClusterView: Equatable, Sendable {
         }
     }
 
-    /// A node whose clock is further off may not lead.
-    static let clockOffsetLimitMilliseconds = 500
-
     let address: String
     let status: JSONValue
     let membersDocument: JSONValue
     let members: [Member]
+    /// Nil until it is known, if the server's status has none.
+    var verdict: ServerVerdict?
     /// The placement of groups; nil if it was not requested.
     var placement: JSONValue?
 
     init(address: String, status: JSONValue, members: JSONValue) {
         self.address = address
         self.status = status
+        verdict = ServerVerdict(status)
         membersDocument = members
         self.members = Self.members(members)
     }
@@ -84,102 +82,6 @@ struct ClusterView: Equatable, Sendable {
     static func members(_ document: JSONValue) -> [Member] {
         (document.member("items")?.arrayValue ?? []).compactMap { Member($0) }
     }
-
-    // MARK: Verdict
-
-    /// What is wrong, worst first.
-    var findings: [(verdict: ClusterStatus.Verdict, text: String)] {
-        var severe: [String] = []
-        var mild: [String] = []
-        for group in groups where group.member("leader") == nil {
-            severe.append("group \(group.digits("group")) has no leader that node \(status.digits("nodeId")) knows of")
-        }
-        let reason = TerminalText.sanitized(status.text("notReadyReason"))
-        if !reason.isEmpty { severe.append("node \(status.digits("nodeId")) takes no commands: \(reason)") }
-        let lag = TerminalText.sanitized(status.text("lagReason"))
-        if !lag.isEmpty { mild.append(lag) }
-        let voters = members.filter(\.hasVote)
-        let connected = voters.count(where: \.isConnected)
-        let majority = voters.count / 2 + 1
-        if !voters.isEmpty, connected < majority {
-            severe.append(
-                "no quorum: \(connected) of \(voters.count) voters are connected, \(majority) are needed; "
-                    + "start the others, searches with ?consistency=stale go on"
-            )
-        } else if severe.isEmpty, voters.count > 1, connected == majority, connected < voters.count {
-            // A silent connection is closed only after a while, so the count may be too high once commands fail.
-            mild.append("\(connected) of \(voters.count) voters are connected: the loss of one more stops the cluster")
-        }
-        for member in members where !member.isConnected {
-            mild.append("node \(member.node) is not connected (\(member.address))")
-        }
-        mild += serverFindings.filter { $0 != lag }
-        mild += clockFindings
-        for member in members where member.role == "joining" || member.role == "leaving" {
-            mild.append("a change of the members is in progress: node \(member.node) is \(member.role)")
-        }
-        for member in members where member.isDivided {
-            let roles = member.roles.map { "\($0.role) in group \($0.group)" }.joined(separator: ", ")
-            mild.append(
-                "node \(member.node) is not the same in every group (\(roles)); repeat what you asked for, for example "
-                    + "thalweg cluster promote \(member.node)"
-            )
-        }
-        if voters.count > 1, voters.count.isMultiple(of: 2) { mild.append(Self.evenVoters(voters.count)) }
-        for group in groups {
-            switch group.text("state") {
-            case "", "sound": break
-            case "disputed":
-                severe.append(
-                    "the members' states of group \(group.digits("group")) differ, what is read is marked degraded: "
-                        + TerminalText.sanitized(group.text("stateReason"))
-                )
-            default:
-                mild.append(
-                    "the state of group \(group.digits("group")) on node \(status.digits("nodeId")) is being repaired: "
-                        + TerminalText.sanitized(group.text("stateReason"))
-                )
-            }
-        }
-        return severe.map { (.unhealthy, $0) } + mild.map { (.degraded, $0) }
-    }
-
-    /// The server's verdict on health, without the members that are reported as not connected.
-    private var serverFindings: [String] {
-        let absent = members.filter { !$0.isConnected }.map(\.node)
-        return (status.member("findings")?.arrayValue ?? [])
-            .filter { !absent.contains($0.member("nodeId")?.integerValue ?? 0) }
-            .map { TerminalText.sanitized($0.text("text")) }
-    }
-
-    /// Offsets are measured from the node that was asked, whose own clock may be the wrong one. So they are compared
-    /// with the voters' median or, if there are too few for that, with the leader's clock.
-    private var clockFindings: [String] {
-        let own = status.member("nodeId")?.integerValue
-        let clocks = members.compactMap { member in
-            (member.node == own ? 0 : member.clockOffsetMilliseconds).map { (member: member, offset: $0) }
-        }
-        let ofVoters = clocks.filter(\.member.hasVote).map(\.offset).sorted()
-        let ofLeader = clocks.first { !$0.member.leads.isEmpty }?.offset
-        let reference = ofVoters.count >= 3 ? ofVoters[ofVoters.count / 2] : ofLeader ?? ofVoters.first ?? 0
-        return clocks.compactMap { member, offset in
-            let error = offset.subtractingReportingOverflow(reference).partialValue
-            guard error.magnitude > Self.clockOffsetLimitMilliseconds else { return nil }
-            let isBarred = member.hasVote && member.leads.isEmpty
-            return "the clock of node \(member.node) is \(error) ms off" + (isBarred ? "; it may not lead" : "")
-        }
-    }
-
-    /// An even number of voters costs a machine and protects from nothing more.
-    private static func evenVoters(_ count: Int) -> String {
-        let words = ["no failure", "one failure", "two failures", "three failures"]
-        let tolerated = (count - 1) / 2
-        let number = words.indices.contains(tolerated) ? words[tolerated] : "\(tolerated) failures"
-        let less = count - 1 == 1 ? "one" : "\(count - 1)"
-        return "\(count == 2 ? "two" : "\(count)") voters tolerate \(number), just like \(less); add another"
-    }
-
-    var verdict: ClusterStatus.Verdict { findings.first?.verdict ?? .healthy }
 
     /// Why removing a member would leave the cluster without a quorum; nil if it would not.
     func objection(toRemoving node: Int) -> String? {
@@ -230,8 +132,7 @@ struct ClusterView: Equatable, Sendable {
     var document: JSONValue {
         var fields = JSONFields()
         fields["url"] = .string(address)
-        fields["verdict"] = .string(verdict.rawValue.lowercased())
-        fields["findings"] = .array(findings.map { .string($0.text) })
+        verdict?.write(to: &fields)
         fields["survivableLosses"] = survivableLosses.map { .integer($0) } ?? .null
         fields["status"] = status
         fields["members"] = membersDocument.member("items") ?? .array([])
@@ -240,12 +141,7 @@ struct ClusterView: Equatable, Sendable {
     }
 
     func lines(width: Int?, style: TextStyle) -> [String] {
-        let word: String
-        switch verdict {
-        case .healthy: word = style.good(verdict.rawValue)
-        case .degraded: word = style.warning(verdict.rawValue)
-        case .unhealthy: word = style.bad(verdict.rawValue)
-        }
+        let word = verdict?.heading(style) ?? "UNKNOWN"
         let cluster = TerminalText.sanitized(status.text("clusterId"))
         let version = TerminalText.sanitized(status.text("version"))
         var lines = ["\(word)  cluster \(cluster), seen by node \(status.digits("nodeId")) (\(version))"]
@@ -253,7 +149,7 @@ struct ClusterView: Equatable, Sendable {
         lines += siteLines
         if let placementLine { lines.append(placementLine) }
         lines += lossLines
-        lines += findings.map { "  - " + $0.text }
+        lines += (verdict?.findings ?? []).map { "  - " + $0 }
         lines.append("")
         lines += memberLines(width: width, style: style)
         lines.append("")

@@ -42,7 +42,7 @@ struct StatusCommand: AsyncParsableCommand {
                 status = try await session.withProgress({ "asking \(session.connection.address.base)" }) {
                     while ContinuousClock.now < deadline {
                         let early = try? await Self.read(session.connection)
-                        if let early, !Self.isFailure(early.verdict, isStrict: self.isStrict) { return early }
+                        if let early, !early.verdict.isFailure(isStrict: self.isStrict) { return early }
                         try await Task.sleep(for: .milliseconds(250))
                     }
                     return try await Self.read(session.connection)
@@ -54,47 +54,35 @@ struct StatusCommand: AsyncParsableCommand {
             try session.show(status.document) {
                 status.lines(width: session.terminal.width, style: session.terminal.style)
             }
-            if Self.isFailure(status.verdict, isStrict: self.isStrict) {
+            if status.verdict.isFailure(isStrict: self.isStrict) {
                 throw ClientFailure(code: .refused, message: "")
             }
         }
     }
 
-    /// Whether the exit code shall be 1.
-    static func isFailure(_ verdict: ClusterStatus.Verdict, isStrict: Bool) -> Bool {
-        switch verdict {
-        case .healthy: false
-        case .degraded: isStrict
-        case .unhealthy: true
-        }
-    }
-
     private static func read(_ connection: ServerConnection) async throws -> ClusterStatus {
-        // Neither request is retried on 503, since unavailability is the result to report.
-        let health = try await connection.exchange(.status)
+        // No request is retried on 503, since unavailability is the result to report.
+        let said = (try? await connection.exchange(.clusterVerdict).document()).flatMap { ServerVerdict($0) }
+        var verdict = if let said { said } else { try await ServerVerdict(askingPlainly: connection) }
         let topology = try await connection.exchange(.topology)
         switch ResponseOutcome(topology, to: .topology) {
         case .success, .retry: break
         case .failure(let failure): throw failure
         }
         let isAvailable = (200..<300).contains(topology.status)
+        if !isAvailable, verdict.word != .unhealthy {
+            verdict = ServerVerdict(word: .unhealthy, findings: ["the server says that it cannot serve requests"])
+        }
         var counts: [ClusterStatus.Count] = []
         for source in CountSource.all {
-            let value = isAvailable && health.status != 503 ? await source.read(connection) : nil
+            let value = verdict.word == .unhealthy ? nil : await source.read(connection)
             counts.append(source.count(value))
         }
-        // Other servers and earlier releases may lack these routes.
-        let hold = try? await connection.exchange(.hold).document()
-        let verdict = try? await connection.exchange(.clusterHealth).document()
-        let readiness = health.status == 503 ? try? await connection.exchange(.readiness) : nil
         return ClusterStatus(
             address: connection.address.base,
-            statusCode: isAvailable ? health.status : 503,
+            verdict: verdict,
             topology: isAvailable ? try topology.document() : .null,
-            counts: counts,
-            hold: hold?["reason"].stringValue,
-            notReadyReason: readiness?.status == 503 ? (try? readiness?.document())?["detail"].stringValue : nil,
-            isDegraded: verdict?["status"].stringValue == "DEGRADED"
+            counts: counts
         )
     }
 }

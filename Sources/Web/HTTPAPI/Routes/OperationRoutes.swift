@@ -63,9 +63,15 @@ enum OperationRoutes {
     @Sendable
     private static func metrics(_ call: Call) async throws -> Response {
         let (node, others) = (await call.backend.status.metricsText(), call.backend.configuration.metrics.map { $0() })
+        let judged = await call.services[(any CallMetrics).self]?.text(for: call) ?? ""
         return .text(
-            node + others.joined() + call.backend.metrics.text(),
+            node + judged + others.joined() + call.backend.metrics.text(),
             contentType: "text/plain; version=0.0.4; charset=utf-8"
         )
     }
+}
+
+/// Metrics that need the node's gateways.
+package protocol CallMetrics: Sendable {
+    func text(for call: Call) async -> String
 }

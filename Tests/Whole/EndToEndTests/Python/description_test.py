@@ -424,6 +424,7 @@ def walk():
     step("POST /thalweg/v1/cluster/confirm-time", {})
     step("GET /thalweg/v1/cluster/addresses")
     step("GET /thalweg/v1/cluster/identity")
+    step("GET /thalweg/v1/cluster/health")
     step("GET /thalweg/v1/cluster/hold")
     step("POST /thalweg/v1/cluster/hold/lift", {})
     step("PATCH /thalweg/v1/settings", {"set": [{"name": "console-name", "value": "a"}]})

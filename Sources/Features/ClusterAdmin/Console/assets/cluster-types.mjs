@@ -31,8 +31,8 @@
  * @typedef {{state: 'up' | 'down' | 'unknown', microseconds?: number}} Link
  * @typedef {{startedAt: string, certificatesExpireAt: ?string, diskAvailableBytes: number, diskTotalBytes: number,
  *     memoryResidentBytes: number, memoryLimitBytes: number}} Figures
- * @typedef {{nodeId: number, groups: {group: number, leader: ?number}[], findings?: {text: string}[],
- *     hold?: {reason: string}, notReadyReason?: string, stateReason?: string, lagReason?: string}} Status
+ * @typedef {{nodeId: number, groups: {group: number, leader: ?number}[], verdict?: string,
+ *     findings?: {subject: string, text: string}[], hold?: {reason: string}, notReadyReason?: string}} Status
  * @typedef {{members: Member[], status: Status, history?: History}} Cluster
  */
 

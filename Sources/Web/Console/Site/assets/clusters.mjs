@@ -71,11 +71,12 @@ export async function moveIfLost(console) {
     location.replace(linkToNode(other.value));
 }
 
-/** How the cluster is, in one word: sound, degraded, or gone. */
+/** The server's verdict in one word: sound, degraded or unhealthy. Without one: asked, or gone. */
 export function clusterState({ data, error }) {
     if (error) return 'gone';
     if (!data) return 'asked';
-    const isAlarmed = data.alarms.noQuorum || data.alarms.items.some(alarm => alarm.severity === 'critical');
-    const isWeak = data.notReadyReason || data.state !== 'sound' || data.groups.some(group => !group.isHealthy);
-    return isAlarmed || isWeak || data.findings?.length > 0 ? 'degraded' : 'sound';
+    // Release 0.5.0 gives only its reasons.
+    const earlier = data.notReadyReason ? 'unhealthy' : data.findings?.length ? 'degraded' : 'healthy';
+    const verdict = data.verdict ?? earlier;
+    return verdict === 'healthy' ? 'sound' : verdict;
 }

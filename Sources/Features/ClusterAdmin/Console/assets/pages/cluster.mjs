@@ -125,8 +125,7 @@ function level({ status }) {
 
 function stateView(console) {
     const { status } = console.data;
-    const findings = (status.findings ?? []).map(finding => finding.text);
-    const reasons = [...new Set([status.notReadyReason, status.lagReason, status.stateReason, ...findings])];
+    const reasons = (status.findings ?? []).map(finding => finding.text);
     const isNews = reason => reason && !(status.hold && reason.includes(status.hold.reason));
     return [
         holdCard(console, status.hold),

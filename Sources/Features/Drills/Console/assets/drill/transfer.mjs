@@ -40,8 +40,8 @@ async function healthProblems() {
     const isGrave = ({ present, kind, severity }) =>
         present && kind !== 'process' && (severity === 'critical' || warnings.includes(kind));
     return [
-        status.hold?.reason ?? status.notReadyReason ?? status.stateReason ?? status.lagReason,
-        ...(status.findings ?? []).map(finding => finding.text),
+        // An even number of voters takes a fault as well as the odd one below it.
+        ...(status.findings ?? []).filter(finding => finding.subject !== 'voters').map(finding => finding.text),
         ...nodes.items.filter(node => node.state !== 'up').map(node => `node ${node.nodeId} is ${node.state}`),
         ...alarms.items.filter(isGrave).map(alarm => alarm.summary),
         [...placement.moves, ...placement.slotMoves].some(move => move.state === 'moving') && 'replicas are moving',

@@ -113,8 +113,7 @@ const alarmLine = ({ severity, summary }) => h('p', { class: 'more' }, stateSign
 function clusterCard(console, member) {
     const look = console.local.looks?.get(member?.name ?? null) ?? {};
     const about = member ? look.about : console.about;
-    const isPartly = look.nodes?.some(node => node.state !== 'up');
-    const state = isPartly ? 'degraded' : clusterState(look);
+    const state = clusterState(look);
     const colour = colourOf(member?.colour, about);
     const alarms = look.data?.alarms.items ?? [];
     return h(

@@ -108,6 +108,7 @@ export const pageTexts = {
     'overview.starts': ['starts one', 'startet eine'],
     'cluster.sound': ['Cluster is healthy', 'Cluster ist gesund'],
     'cluster.degraded': ['Cluster is degraded', 'Cluster gestört'],
+    'cluster.unhealthy': ['Cluster is unhealthy', 'Cluster ausgefallen'],
     'cluster.gone': ['Node is unreachable', 'Knoten antwortet nicht'],
     'cluster.asked': ['Connecting …', 'Cluster wird gefragt …'],
     'cluster.asked-node': ['node {node}', 'Knoten {node}'],
