@@ -968,6 +968,7 @@ let targets: [Target] = [
             "Gateway", "Health", "HTTPAPI", "HTTPMessages", "Identifiers", "InstanceRecords", "JobKit", "JobSchema",
             "JSON", "Logs", "Node", "Objects", "ObjectsFeature", "Outcomes", "PluginManifest", "PluginStore",
             "ProcessEngine", "RaftCore", "Records", "ReplicaCore", "Runners", "RunnersCommands", "StateMachine",
+            "StateStore",
         ]
     ),
     .library(

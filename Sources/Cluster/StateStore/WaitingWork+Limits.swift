@@ -15,6 +15,7 @@ private struct LimitedQueue {
             .map { String(decoding: $0, as: UTF8.self) } + ["", "", ""]
     }
 
+    var tenantID: String { parts[0] }
     var type: String { parts[2] }
 
     /// The tenant, kind and name of each limit that would apply.
@@ -32,15 +33,9 @@ extension WaitingWork {
     static func limitedJobs(in database: Database, now: GroupTime) throws -> (
         waiting: [(type: String, count: Int64, since: GroupTime)], inWork: [String]
     ) {
-        var queues: [LimitedQueue] = []
-        let rows = try database.prepare("SELECT queue, waiting, offered, running FROM job_queue")
-        while try rows.step() {
-            queues.append(
-                LimitedQueue(name: rows.text(0), waiting: rows.int64(1), offered: rows.int64(2), running: rows.int64(3))
-            )
-        }
+        let queues = try queues(in: database)
         guard !queues.isEmpty else { return ([], []) }
-        let full = try fullLimits(in: database, queues, now: now)
+        let full = try rooms(in: database, queues, now: now).filter { $0.value <= 0 }.keys
         let oldest = try database.prepare("SELECT queue, min(createdAt) FROM job_ticket WHERE state = 0 GROUP BY queue")
         var since: [String: GroupTime] = [:]
         while try oldest.step() { since[oldest.text(0)] = GroupTime(oldest.int64(1)) }
@@ -51,8 +46,31 @@ extension WaitingWork {
         )
     }
 
-    private static func fullLimits(in database: Database, _ queues: [LimitedQueue], now: GroupTime) throws
-        -> Set<[String]>
+    /// As many of the jobs that limits keep from the workers' index as those limits have room for.
+    static func admissibleJobs(in database: Database, now: GroupTime) throws -> [JobDemand] {
+        let queues = try queues(in: database)
+        var rooms = try rooms(in: database, queues, now: now)
+        return queues.map { queue in
+            let count = max(0, queue.limits.compactMap { rooms[$0] }.reduce(queue.waiting, min))
+            for limit in queue.limits { rooms[limit]? -= count }
+            return JobDemand(tenantID: queue.tenantID, type: queue.type, waiting: count, running: 0)
+        }
+    }
+
+    private static func queues(in database: Database) throws -> [LimitedQueue] {
+        var queues: [LimitedQueue] = []
+        let rows = try database.prepare("SELECT queue, waiting, offered, running FROM job_queue")
+        while try rows.step() {
+            queues.append(
+                LimitedQueue(name: rows.text(0), waiting: rows.int64(1), offered: rows.int64(2), running: rows.int64(3))
+            )
+        }
+        return queues
+    }
+
+    /// How many more jobs each limit lets start.
+    private static func rooms(in database: Database, _ queues: [LimitedQueue], now: GroupTime) throws
+        -> [[String]: Int64]
     {
         var offered: [[String]: Int64] = [:]
         var running: [[String]: Int64] = [:]
@@ -68,7 +86,7 @@ extension WaitingWork {
             FROM job_limit LEFT JOIN job_rate USING (limitKey)
             """
         )
-        var full: Set<[String]> = []
+        var rooms: [[String]: Int64] = [:]
         while try limits.step() {
             let limit = [limits.text(0), limits.text(1), limits.text(2)]
             var starts = offered[limit] ?? 0
@@ -78,9 +96,9 @@ extension WaitingWork {
                 let buckets = try zip(ends.list { try GroupTime(from: &$0) }, counts.list { try Int64(from: &$0) })
                 for (end, count) in buckets where end > now { starts += count }
             }
-            let isBusy = !limits.isNull(3) && running[limit, default: 0] >= limits.int64(3)
-            if isBusy || !limits.isNull(4) && starts >= limits.int64(4) { full.insert(limit) }
+            let free = limits.isNull(3) ? .max : limits.int64(3) - running[limit, default: 0]
+            rooms[limit] = min(free, limits.isNull(4) ? .max : limits.int64(4) - starts)
         }
-        return full
+        return rooms
     }
 }

@@ -7,7 +7,7 @@ package struct WaitingWork: Sendable {
     /// Job types that are counted.
     private static let typeLimit = 10_000
     /// These jobs wait in the inbox, for people.
-    private static let userTaskType = "io.camunda.zeebe:userTask"
+    static let userTaskType = "io.camunda.zeebe:userTask"
 
     /// A failure is reported for a minute even if a later run completes at once, or no count would ever see it.
     private static func failedRunsQuery(now: GroupTime) -> String {

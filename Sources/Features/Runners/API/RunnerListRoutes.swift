@@ -24,6 +24,7 @@ enum RunnerListRoutes {
             note: "For runners. `token` is a random text that identifies the process",
             handler: heartbeat
         ),
+        RunnerBacklog.route,
         pause("pause", "Have a runner finish its jobs and take no more", isPaused: true),
         pause("resumption", "Have a paused runner take jobs again", isPaused: false),
     ]

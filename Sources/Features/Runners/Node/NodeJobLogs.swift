@@ -15,18 +15,28 @@ struct NodeJobLogs: JobLogGateway, NodeService {
     let base: NodeContext
     let store: JobLogStore
     let files: RunFileKeeper
+    let backlog: BacklogCounter
 
     func register(in services: inout Services) {
         services[(any JobLogGateway).self] = self
+        services[BacklogCounter.self] = backlog
         services[RunnerRestarts.self] = files.restarts
         services[(any JobRequesters).self] = LeaseRequesters()
     }
 
     func connect(to services: Services) { files.connect(to: services) }
-    func run() async { await files.run() }
+
+    func run() async {
+        async let counting: Void = backlog.run()
+        await files.run()
+        await counting
+    }
+
+    var metricsText: String { backlog.metricsText }
 
     var peerHandlers: [PeerHandler] {
         [
+            backlog.peerHandler,
             PeerHandler(LogPartsRequest.self) { request, incoming in
                 Task { incoming.reply(await partsAnswer(of: request.key)) }
             },
