@@ -500,7 +500,8 @@ let targets: [Target] = [
         .cold,
         uses: [
             "BackupCore", "ClusterAdminCommands", "ClusterCertificates", "CommandLineClient", "CommandParsing",
-            "FileStores", "Gateway", "HTTPAPI", "JSON", "Logs", "Node", "ProcessKit", "SetupKeys",
+            "FileStores", "Gateway", "HTTPAPI", "JSON", "Logs", "Node", "ProcessKit", "RestartCommands",
+            "SettingsCommands", "SetupKeys",
         ]
     ),
     .library(

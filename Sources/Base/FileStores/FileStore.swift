@@ -44,7 +44,12 @@ package struct StoreFailure: Error, CustomStringConvertible {
 
 /// The store at a path, or at `s3://BUCKET/PREFIX`. It is not touched yet.
 package func fileStore(at location: String, for use: StoreUse) throws -> any FileStore {
-    if location.hasPrefix("s3://") { return try S3Store(location, for: use) }
+    try fileStore(at: location, for: use, credentials: .current(for: use))
+}
+
+/// - Parameter credentials: nil for those of the variables.
+package func fileStore(at location: String, for use: StoreUse, credentials: StoreCredentials?) throws -> any FileStore {
+    if location.hasPrefix("s3://") { return try S3Store(location, for: use, credentials: credentials) }
     guard !location.isEmpty, !location.contains("://") else {
         throw StoreFailure("The location must be a folder or s3://BUCKET/PREFIX, not '\(location)'")
     }
@@ -54,8 +59,10 @@ package func fileStore(at location: String, for use: StoreUse) throws -> any Fil
 /// Lists a bucket once, without the patience of real work. Blocks.
 ///
 /// - Returns: what is wrong, and whether the store has said so itself. Nil if it works, or is a folder.
-package func tryBucket(at location: String, for use: StoreUse) throws -> (text: String, isRefusal: Bool)? {
-    location.hasPrefix("s3://") ? try S3Store(location, for: use).trial() : nil
+package func tryBucket(at location: String, for use: StoreUse, credentials: StoreCredentials?) throws -> (
+    text: String, isRefusal: Bool
+)? {
+    location.hasPrefix("s3://") ? try S3Store(location, for: use, credentials: credentials).trial() : nil
 }
 
 /// The names of files that form a sequence, such as `00000000000000000007.json`.

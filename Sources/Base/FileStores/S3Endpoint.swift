@@ -8,10 +8,17 @@ struct S3Endpoint: Sendable {
     /// Empty where the host names the bucket.
     let bucketPath: String
     /// A PEM file that is trusted beside the system's certificates.
-    let authority: String?
+    let authorityFile: String?
+    /// The same as text.
+    let authorities: String?
 
-    init(bucket: String, for use: StoreUse) throws {
-        func variable(_ name: String) -> String? { SystemText.environment(name).flatMap { $0.isEmpty ? nil : $0 } }
+    static func environment(_ name: String) -> String? {
+        SystemText.environment(name).flatMap { $0.isEmpty ? nil : $0 }
+    }
+
+    /// - Parameter credentials: replace the variables.
+    init(bucket: String, for use: StoreUse, credentials: StoreCredentials?) throws {
+        func variable(_ name: String) -> String? { credentials.map { $0.values[name] } ?? Self.environment(name) }
         func first(_ names: String...) -> (name: String, value: String)? {
             names.compactMap { name in variable(name).map { (name, $0) } }.first
         }
@@ -19,8 +26,9 @@ struct S3Endpoint: Sendable {
         // The parts of a credential never come from two sources.
         let source = first("\(own)ACCESS_KEY_ID", "\(own)SECRET_ACCESS_KEY") == nil ? "AWS_" : own
         guard let keyID = variable("\(source)ACCESS_KEY_ID"), let secret = variable("\(source)SECRET_ACCESS_KEY") else {
+            let (name, prefix) = (bucket.isEmpty ? "" : " '\(bucket)'", use == .backup ? own : source)
             throw StoreFailure(
-                "The bucket '\(bucket)' needs credentials. Set \(source)ACCESS_KEY_ID and \(source)SECRET_ACCESS_KEY"
+                "The bucket\(name) needs credentials. Set \(prefix)ACCESS_KEY_ID and \(prefix)SECRET_ACCESS_KEY"
             )
         }
         let region = first("\(own)REGION", "AWS_REGION", "AWS_DEFAULT_REGION")?.value ?? "us-east-1"
@@ -34,7 +42,7 @@ struct S3Endpoint: Sendable {
         if let bundle, Files.contents(bundle.value, limit: 1) == nil {
             throw StoreFailure("'\(bundle.value)' cannot be read. Set \(bundle.name) to a PEM file")
         }
-        authority = bundle?.value
+        (authorityFile, authorities) = (bundle?.value, credentials?.authorities)
         if let endpoint = first("\(own)ENDPOINT_URL", "AWS_ENDPOINT_URL_S3", "AWS_ENDPOINT_URL") {
             let words = endpoint.value.split(separator: "/").map(String.init)
             guard words.count == 2, ["http:", "https:"].contains(words[0]), !words[1].contains("@") else {

@@ -10,7 +10,7 @@ final class S3Store: FileStore {
     /// For failures other than an outage.
     private static let attempts = 5
     /// By the authority that they trust. They live as long as the process.
-    private static let clients = Mutex<[String?: OutboundClient]>([:])
+    private static let clients = Mutex<[[String?]: OutboundClient]>([:])
 
     private let location: String
     private let endpoint: S3Endpoint
@@ -26,7 +26,7 @@ final class S3Store: FileStore {
     /// Until the store has responded, a network error is more likely a wrong address than an outage.
     private let hasResponded = Atomic(false)
 
-    init(_ location: String, for use: StoreUse) throws {
+    init(_ location: String, for use: StoreUse, credentials: StoreCredentials?) throws {
         let parts = location.dropFirst("s3://".count).split(separator: "/")
         // Proxies resolve dots in a path, and would so change what was signed.
         guard let bucket = parts.first.map(String.init), bucket.percentEncoded == bucket,
@@ -34,7 +34,7 @@ final class S3Store: FileStore {
         else {
             throw StoreFailure("The location must be s3://BUCKET/PREFIX, not '\(location)'")
         }
-        endpoint = try S3Endpoint(bucket: bucket, for: use)
+        endpoint = try S3Endpoint(bucket: bucket, for: use, credentials: credentials)
         (self.location, prefix) = ("s3://" + parts.joined(separator: "/"), parts.dropFirst().map { "\($0)/" }.joined())
         // A client waits for an object.
         (byteLimit, timeLimit) = use == .objects ? (512 << 20, .seconds(120)) : (2 << 30, .seconds(600))
@@ -186,11 +186,11 @@ final class S3Store: FileStore {
         _ body: [UInt8],
         deadline: ContinuousClock.Instant
     ) throws -> (status: Int, body: [UInt8]) {
-        let client = Self.clients.withLock { [authority = endpoint.authority] clients in
-            if let known = clients[authority] { return known }
-            let security = ClientSecurity(authorityFiles: authority.map { [$0] } ?? [])
+        let client = Self.clients.withLock { [file = endpoint.authorityFile, text = endpoint.authorities] clients in
+            if let known = clients[[file, text]] { return known }
+            let security = ClientSecurity(authorities: text, authorityFiles: file.map { [$0] } ?? [])
             let client = OutboundClient(.init(readTimeout: .seconds(60), connections: 32, security: security))
-            clients[authority] = client
+            clients[[file, text]] = client
             return client
         }
         let url = "\(endpoint.scheme)//\(endpoint.host)\(target)"

@@ -122,7 +122,7 @@ struct ClusterChecks {
 
     private func backups() async throws -> [Diagnosis] {
         guard try await connection.exchange(request("/backups")).status != 409 else {
-            let fix = "Start the server with --backup-dir and a folder on another disk."
+            let fix = "Run 'thalweg backup enable', or start the server with --backup-dir and a folder on another disk."
             return [Diagnosis("backups", "This node takes no backups.", fix: fix)]
         }
         let status = try await connection.send(request("/backups"))

@@ -39,7 +39,7 @@ struct ProductionChecks {
         guard let status = await call.backend.administration.backupStatus() else {
             // Of another node's backups, only the alarms are known here.
             if health.picture.nodes.contains(where: { $0.heartbeat?.backupAgeSeconds != nil }) { return nil }
-            return Diagnosis("backups", "No node takes backups.", fix: "Set backup-dir to a folder on another disk.")
+            return Diagnosis("backups", "No node takes backups.", fix: "Run 'thalweg backup enable'.")
         }
         let fix = "Check '\(status.directory)', then run 'thalweg backup create'."
         if let failure = status.failure ?? status.archiveFailure ?? status.verificationFailure {

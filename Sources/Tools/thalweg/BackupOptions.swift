@@ -1,6 +1,7 @@
 import CommandLineClient
 import CommandParsing
 import FeatureKit
+import FileStores
 import Foundation
 import Node
 
@@ -15,6 +16,16 @@ struct BackupOptions: ParsableArguments {
         completion: .directory
     )
     var backupDir: String?
+
+    @Option(
+        help: .setting(
+            "The bucket's credentials and address, in place of the THALWEG_BACKUP_* variables.",
+            valueName: "file",
+            .secretFile(of: "backup-")
+        ),
+        completion: .file()
+    )
+    var backupCredentialsFile: String?
 
     @Option(help: .setting("Time between backups, or 'never'. Default: 1d.", valueName: "duration"))
     var backupEvery: String?
@@ -63,6 +74,7 @@ struct BackupOptions: ParsableArguments {
     ///
     /// - Parameter jobFolders: those that jobs may read.
     func settings(data: String, jobFolders: [String]) throws -> BackupSettings? {
+        let credentials = try credentials()
         guard let backupDir else {
             // A machine may have the key before its cluster or site has a folder.
             let others = [backupEvery, backupLogEvery, backupRetention, backupVerifyEvery, backupVerifyDir]
@@ -84,6 +96,7 @@ struct BackupOptions: ParsableArguments {
             retention: try Self.duration(backupRetention ?? "7d", "--backup-retention"),
             bytesPerSecond: rate << 20
         )
+        settings.credentials = credentials
         settings.pathOptions = { ServeCommand.pathOptions }
         if backupEvery != "never" { settings.interval = try Self.duration(backupEvery ?? "1d", "--backup-every") }
         if backupLogEvery != "never" {
@@ -96,6 +109,16 @@ struct BackupOptions: ParsableArguments {
         settings.verification = try verification()
         do { try settings.check() } catch { throw ValidationError("\(error).") }
         return settings
+    }
+
+    func credentials() throws -> StoreCredentials? {
+        guard let backupCredentialsFile else { return nil }
+        do {
+            let text = String(decoding: try FileContents.read(backupCredentialsFile, limit: 1 << 20), as: UTF8.self)
+            return try StoreCredentials(text, for: .backup)
+        } catch {
+            throw ValidationError("--backup-credentials-file: \((error as? ClientFailure)?.message ?? "\(error)").")
+        }
     }
 
     private func load(_ file: BackupKeyFile, outside folders: [String]) throws {

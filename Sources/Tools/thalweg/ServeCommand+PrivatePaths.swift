@@ -10,7 +10,7 @@ extension ServeCommand {
     private var keyPaths: [String] {
         let files = [
             runner.secretsKeyFile, backups.backupKeyFile, access.tlsKey, login.secretFile,
-            ldap.secretFile, (try? ClusterSettings.load(folder: data))?.certificates,
+            ldap.secretFile, backups.backupCredentialsFile, (try? ClusterSettings.load(folder: data))?.certificates,
         ]
         return login.auth ? files.compactMap(\.self) : []
     }

@@ -115,9 +115,14 @@ extension ServeCommand: LayeredArguments {
         if names.contains(where: { $0.hasPrefix("oidc-") }) {
             trial.note(await command.login.tryProvider(), of: "the identity provider")
         }
-        for (name, use) in [("backup-dir", StoreUse.backup), ("lake", .lake)] where names.contains(name) {
-            guard let location = opened.words[name]?.last else { continue }
-            trial.note(try await offload { try tryBucket(at: location, for: use) }, of: "the bucket")
+        for (name, use) in [("backup-dir", StoreUse.backup), ("lake", .lake)] {
+            let isChanged = names.contains(name) || use == .backup && names.contains("backup-credentials-file")
+            guard isChanged, let location = opened.words[name]?.last else { continue }
+            let credentials = use == .backup ? try command.backups.credentials() : nil
+            trial.note(
+                try await offload { try tryBucket(at: location, for: use, credentials: credentials) },
+                of: "the bucket"
+            )
         }
     }
 

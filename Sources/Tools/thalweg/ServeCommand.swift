@@ -6,6 +6,7 @@ import CommandParsing
 import DrillsFeature
 import EventsFeature
 import FeatureKit
+import FileStores
 import FleetFeature
 import Foundation
 import Gateway
@@ -270,6 +271,7 @@ struct ServeCommand: AsyncParsableCommand {
         if ServingUser.becomeOwner(of: data, logger: logger) { try RestartInPlace().perform() }
         var configuration = nodeConfiguration(retention, ahead, budget, logger)
         configuration.backups = try backups.settings(data: data, jobFolders: runner.settings.folderPaths)
+        try backups.credentials()?.choose(for: .backup)
         configuration.backups?.serveArguments = recordedArguments
         configuration.shares = ShareWatch(sharedFolders)
         configuration.options = featureOptions(logger)

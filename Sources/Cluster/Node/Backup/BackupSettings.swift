@@ -1,4 +1,5 @@
 import BackupCore
+package import FileStores
 
 /// Where and how often a node takes backups.
 package struct BackupSettings: Sendable {
@@ -11,6 +12,8 @@ package struct BackupSettings: Sendable {
     /// How far back a restore must be able to go.
     package var retention: Duration
     package var bytesPerSecond: Int
+    /// For a bucket; nil for those of the variables.
+    package var credentials: StoreCredentials?
     package let keyFile = BackupKeyFile()
     /// Nil for never.
     package var verification: VerificationSettings?
@@ -36,5 +39,13 @@ package struct BackupSettings: Sendable {
     }
 
     /// Throws if the location is malformed, or lacks credentials. Does not touch it.
-    package func check() throws { if !directory.hasPrefix("/") { _ = try BackupRepository(directory, keys: keys) } }
+    package func check() throws {
+        if !directory.hasPrefix("/") {
+            guard directory.hasPrefix("s3://") else {
+                _ = try BackupRepository(directory, keys: keys)
+                return
+            }
+            _ = try fileStore(at: directory, for: .backup, credentials: credentials)
+        }
+    }
 }

@@ -1,3 +1,4 @@
+import FileStores
 import Foundation
 import Gateway
 import Identifiers
@@ -115,7 +116,14 @@ final class BackupVerifier: Sendable {
         }
         let (output, errors, start) = ("\(scratch)/output", "\(scratch)/errors", ContinuousClock.now)
         let command = settings.command + keyFile.arguments + ["--json", "--scratch", scratch, root + backup.name]
-        let child = try ChildProcess(command, input: .pipe, output: .file(output), errors: errors)
+        let variables = StoreCredentials.environment(for: .backup)
+        let child = try ChildProcess(
+            command,
+            input: .pipe,
+            output: .file(output),
+            errors: errors,
+            environment: variables
+        )
         defer { child.kill() }
         while child.isRunning {
             guard signal.rest(seconds: 0.05) else { throw CancellationError() }

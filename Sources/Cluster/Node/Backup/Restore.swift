@@ -143,6 +143,7 @@ package enum Restore {
         progress("saving")
         try restored.announce(lostFrom: restored.time, knownUntil: lost.knownUntil, isTrial: isTrial, in: data)
         report.set("hold", .string(try hold.save(in: data)))
+        if !isTrial { try OriginalCluster.note(nodesOf: backup, in: data) }
         try target.finish(restored.groups, as: founder, noting: &report)
         report.set("lostPeriod", lost.report(savingIn: data))
         RecordedOptions.apply(

@@ -15,6 +15,7 @@ final class RestoreTarget: Sendable {
     static let markerName = "restoring"
     private static let ownNames = [
         "state", "history", "log", "salvage", "format", "feature-level", "groups", "cluster", "hold",
+        OriginalCluster.fileName,
     ]
 
     let path: String

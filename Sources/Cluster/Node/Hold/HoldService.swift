@@ -105,7 +105,7 @@ package final class HoldService: Sendable {
                     base.logger.warning("cannot tell whether the original still runs", metadata: ["error": "\(error)"])
                 }
             }
-            let verdict = watches.values.map(\.verdict).max() ?? .undecided
+            let verdict = await awaitingOldMachines(watches.values.map(\.verdict).max() ?? .undecided)
             if sighting != nil || verdict == .running { hold.change { $0.note(verdict) } }
             // Only the pause counts: a slow read may return what the file held when it began.
             elapsed = hold.file.record.cause == nil ? slowPause : 500

@@ -29,7 +29,7 @@ struct RestoreHold {
         let elapsed = (.now - began).milliseconds
         watch.observe(look(), after: elapsed)
         // Only the server lifts the hold, since the original may be back by then.
-        if watch.verdict == .running { record.note(.running) }
+        if watch.verdict == .running, !OriginalCluster.isSetAside(clusterID, beside: data) { record.note(.running) }
         let file = HoldFile(record, sighting: .init(location: location, watch: watch, time: NodeClock.wall))
         try DataFolder.writeDurably(file.encoded(), to: HoldFile.name, in: data)
         return (record.cause ?? .restored).word

@@ -17,6 +17,13 @@ package struct Notifier: Sendable {
         cluster = settings.clusterName ?? clusterID
     }
 
+    package var hasClusterName: Bool { settings.clusterName != nil }
+
+    /// Speaks for another cluster with the same settings.
+    package func speaking(for clusterID: String?) -> Notifier {
+        clusterID.map { Notifier(settings, clusterID: $0, node: node) } ?? self
+    }
+
     /// Returns when the receiver has accepted the notice; throws within the channel's time-out otherwise.
     ///
     /// - Parameter ownURL: where this node serves the console.

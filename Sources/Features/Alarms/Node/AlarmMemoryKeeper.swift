@@ -12,7 +12,7 @@ import Synchronization
 /// own, because the monitor's must not wait for a disk.
 final class AlarmMemoryKeeper: Sendable {
     /// A takeover does not set this file aside.
-    private static let fileName = "alarm-memory"
+    static let fileName = "alarm-memory"
     /// In milliseconds. An older takeover was made by a release that announced none.
     private static let newsLifetime: Int64 = 86_400_000
 
@@ -28,11 +28,8 @@ final class AlarmMemoryKeeper: Sendable {
         let epoch = base.link?.epoch ?? 0
         var earlier = AlarmMemory()
         do {
-            if let bytes = try DataFolder.readFile("\(base.folder.path)/\(Self.fileName)", limit: 16 << 20) {
-                var reader = ByteReader(bytes)
-                let isSameEpoch = try reader.int64() == epoch
-                let memory = try AlarmMemory(from: &reader)
-                earlier = isSameEpoch ? memory : memory.afterTakeover
+            if let saved = try Self.read("\(base.folder.path)/\(Self.fileName)") {
+                earlier = saved.epoch == epoch ? saved.memory : saved.memory.afterTakeover
             }
         } catch {
             base.logger.warning("cannot read which alarms were sent before", metadata: ["error": "\(error)"])
@@ -43,6 +40,13 @@ final class AlarmMemoryKeeper: Sendable {
         self.sensors = sensors
         self.epoch = epoch
         self.earlier = earlier
+    }
+
+    static func read(_ path: String) throws -> (epoch: Int64, memory: AlarmMemory)? {
+        try DataFolder.readFile(path, limit: 16 << 20).map { bytes in
+            var reader = ByteReader(bytes)
+            return (try reader.int64(), try AlarmMemory(from: &reader))
+        }
     }
 
     func start() { startThread("alarm-memory") { [self] in run() } }

@@ -74,6 +74,8 @@ extension NodeHealth: NodeService {
         memory.start()
     }
 
+    func run() async { await clearOriginalAlarms(on: runner.base) }
+
     func reload() { runner.reloadSettings() }
 
     func backlog(of nodes: Set<NodeID>) -> String? {

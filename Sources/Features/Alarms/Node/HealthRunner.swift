@@ -32,7 +32,7 @@ final class HealthRunner: Sendable {
     /// Until when a node's absence is a drill.
     let drills = Mutex<[NodeID: ContinuousClock.Instant]>([:])
     let chore = Mutex<Chore?>(nil)
-    private let base: NodeContext
+    let base: NodeContext
     private let notifier: Mutex<Notifier>
     /// The last heartbeat of each peer since the last tick: the transport's thread never waits for a tick to end.
     private let arrived = Mutex<[NodeID: (heartbeat: Heartbeat, time: WallTime)]>([:])
@@ -178,8 +178,11 @@ final class HealthRunner: Sendable {
         return await base.groups.cluster.requests.ask(.command(command), timeout: timeout)
     }
 
+    var hasClusterName: Bool { notifier.withLock { $0.hasClusterName } }
+
+    /// - Parameter clusterID: of the cluster whose alarms these are, if not this one.
     /// - Returns: why it was not delivered; nil if it was.
-    func send(_ notice: AlarmNotice) async -> String? {
+    func send(_ notice: AlarmNotice, as clusterID: String? = nil) async -> String? {
         do {
             let finder = TroubleFinder(
                 queries: base.queries,
@@ -187,7 +190,7 @@ final class HealthRunner: Sendable {
             )
             let troubles = await finder.troubles(of: notice)
             let url = base.vitals.clientURL.withLock { $0 }
-            try await notifier.withLock { $0 }.send(notice, about: troubles, ownURL: url)
+            try await notifier.withLock { $0.speaking(for: clusterID) }.send(notice, about: troubles, ownURL: url)
             attempts.withLock { $0[notice.channel, default: (0, 0)].delivered += 1 }
             return nil
         } catch {

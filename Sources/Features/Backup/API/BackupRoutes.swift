@@ -54,7 +54,7 @@ enum BackupRoutes {
             throw Problem(
                 status: 409,
                 title: "INVALID_STATE",
-                detail: "This server has no backup folder. Start it with --backup-dir"
+                detail: "This server takes no backups. Run 'thalweg backup enable', or start it with --backup-dir"
             )
         }
         var writer = JSONWriter()

@@ -8,13 +8,16 @@ import SetupKeys
 struct BackupCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "backup",
-        abstract: "Take, list and verify backups.",
+        abstract: "Turn on, take, list and verify backups.",
         discussion: """
             Examples:
+              thalweg backup enable
               thalweg backup
               thalweg backup verify /backup/thalweg
             """,
-        subcommands: [BackupCreateCommand.self, BackupListCommand.self, BackupVerifyCommand.self],
+        subcommands: [
+            BackupEnableCommand.self, BackupCreateCommand.self, BackupListCommand.self, BackupVerifyCommand.self,
+        ],
         defaultSubcommand: BackupCreateCommand.self
     )
 }

@@ -1,9 +1,9 @@
-import CommandLineClient
+package import CommandLineClient
 package import CommandParsing
 import Glibc
-import JSON
+package import JSON
 import ProcessKit
-import RestartCommands
+package import RestartCommands
 
 /// `settings`: the options of `serve` that the cluster keeps.
 package struct SettingsCommand: AsyncParsableCommand {
@@ -88,16 +88,12 @@ package struct SettingsCommand: AsyncParsableCommand {
                         return JSONFields(texts: ["name": name, "value": text]).value
                     }
                 )
-                var turns = restart ? await RestartInTurn(session, restartOptions, isNodesOnly: true) : nil
-                try await turns?.check()
-                var answer = try await session.changeSettings(body.value)
-                var lines = SettingsList(answer).outcome(of: "set", pairs.map(\.name), site: site)
-                if let turns, SettingsList(answer).needsRestart {
-                    for line in lines { try turns.say(line) }
-                    for line in RestartInTurn.summary(of: try await turns.run()) { try turns.say(line) }
-                    lines = []
-                    answer = try await session.settings(.get, nil)
-                }
+                let turns = restart ? await RestartInTurn(session, restartOptions, isNodesOnly: true) : nil
+                let (answer, lines) = try await session.setSettings(
+                    body.value,
+                    names: pairs.map(\.name),
+                    restarting: turns
+                )
                 try session.show(answer) { lines }
             }
         }
@@ -137,11 +133,27 @@ package struct SettingsCommand: AsyncParsableCommand {
 }
 
 extension Session {
-    fileprivate func settings(_ method: APIRequest.Method, _ body: JSONValue?) async throws -> JSONValue {
+    /// Saves a change, and puts it into effect if it is given a restart.
+    ///
+    /// - Returns: the settings afterwards, and what is left to say.
+    package func setSettings(_ body: JSONValue, names: [String], restarting turns: RestartInTurn?) async throws -> (
+        answer: JSONValue, lines: [String]
+    ) {
+        var turns = turns
+        try await turns?.check()
+        let answer = try await changeSettings(body)
+        let lines = SettingsList(answer).outcome(of: "set", names, site: body.member("site")?.stringValue)
+        guard let turns, SettingsList(answer).needsRestart else { return (answer, lines) }
+        for line in lines { try turns.say(line) }
+        for line in RestartInTurn.summary(of: try await turns.run()) { try turns.say(line) }
+        return (try await settings(.get, nil), [])
+    }
+
+    package func settings(_ method: APIRequest.Method, _ body: JSONValue?) async throws -> JSONValue {
         try await settings(method, path: "/settings", body)
     }
 
-    private func settings(_ method: APIRequest.Method, path: String, _ body: JSONValue?) async throws -> JSONValue {
+    package func settings(_ method: APIRequest.Method, path: String, _ body: JSONValue?) async throws -> JSONValue {
         var request = request(method, path: path, body, about: "the settings")
         guard body != nil else { return try await connection.send(request) }
         request.timeout = .seconds(120)

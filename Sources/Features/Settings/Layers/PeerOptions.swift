@@ -19,11 +19,14 @@ package struct PeerOptions: SettingsFile {
     package var otherHosts: [String] = []
     /// The cluster's settings for `stores`.
     private var locations: [StoredSettings.Entry]
+    /// Whether a setting has the credentials for backups.
+    package private(set) var hasBackupCredentials: Bool?
 
     package init(origin: String, values: [String: [String]], settings: StoredSettings = StoredSettings()) {
         self.origin = origin
         self.values = values
         locations = settings.entries.filter { Self.stores[$0.name] != nil }
+        hasBackupCredentials = settings.entries.contains { $0.name == "backup-credentials-file" }
     }
 
     /// Those of a data folder's last start; nil if it has not recorded them.

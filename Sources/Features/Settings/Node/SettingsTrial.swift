@@ -13,7 +13,8 @@ package struct SettingsTrial: Sendable {
     private(set) var warnings: [String] = []
 
     static func concernsService(_ name: String) -> Bool {
-        name.hasPrefix("ldap-") || name.hasPrefix("oidc-") || name == "backup-dir" || name == "lake"
+        name.hasPrefix("ldap-") || name.hasPrefix("oidc-")
+            || ["backup-dir", "backup-credentials-file", "lake"].contains(name)
     }
 
     /// - Parameter failure: of the use of a service; nil if that has worked.

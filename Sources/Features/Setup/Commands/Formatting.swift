@@ -18,6 +18,7 @@ struct Formatting {
     private let kit: ClusterKeys?
     /// The id of the single server whose data is kept.
     private let singleID: ClusterIdentifier?
+    private let earlier: EarlierNode?
     private(set) var welcome: Welcome?
     private(set) var restoreReport: JSONValue?
     private(set) var warnings: [String] = []
@@ -25,12 +26,14 @@ struct Formatting {
     private var options: SetupCommand { setup.options }
     private var machine: Machine { setup.machine }
 
-    init(_ setup: Setup, serve: MachineOptions) throws {
+    init(_ setup: Setup, serve: MachineOptions, replacing earlier: EarlierNode?) throws {
         self.setup = setup
         self.serve = serve
+        self.earlier = earlier
         kit = try setup.options.kit.map { try ClusterKeys(kit: FileContents.read($0, limit: 1 << 20), from: "'\($0)'") }
         // Early releases wrote the id without leading zeros.
-        singleID = try DataFolder.readText("\(setup.machine.data)/identity").map { line in
+        let identity = earlier == nil ? DataFolder.readText("\(setup.machine.data)/identity") : nil
+        singleID = try identity.map { line in
             try ClusterIdentifier(String((String(repeating: "0", count: 16) + line.prefix { $0 != " " }).suffix(16)))
         }
     }
@@ -39,7 +42,14 @@ struct Formatting {
         try check()
         warnings += try await machine.asOwner { try checkRestore() }
         try machine.units?.stopNode()
-        if singleID != nil, options.data != nil { try requireStopped() }
+        if singleID != nil || earlier != nil, options.data != nil { try requireStopped() }
+        if let earlier {
+            let folder = try await machine.asOwner { try earlier.setAside() }
+            warnings.append(
+                "This machine's earlier node is stopped. Its data is in \(folder): delete it when all works."
+            )
+            try checkNodePort()
+        }
         // Otherwise the port may yet become a peer's.
         if !serve.defaulted.contains("port") || setup.token == nil && kit == nil { try serve.checkPort() }
         let attempt = try await machine.asOwner { try beginAttempt() }
@@ -53,10 +63,8 @@ struct Formatting {
     private func check() throws {
         let data = machine.data
         if singleID != nil, setup.token != nil || options.restore != nil {
-            let stop = machine.units == nil ? "stop it" : "run 'systemctl stop thalweg'"
             throw SetupFailure(
-                "'\(data)' holds the data of a single server. If you no longer need that, \(stop), move the folder "
-                    + "away and repeat the command"
+                "'\(data)' holds the data of a single server. If you no longer need that, add --set-aside"
             )
         }
         if singleID == nil, kit != nil, options.restore == nil {
@@ -75,6 +83,11 @@ struct Formatting {
         guard listen.port != serve.port else {
             throw ClientFailure.usage("the port in --address is for nodes, and must differ from --port, for clients")
         }
+        if earlier == nil { try checkNodePort() }
+    }
+
+    private func checkNodePort() throws {
+        let listen = try options.listenAddress() ?? setup.address
         if let obstacle = PortProbe.obstacle(host: listen.host, port: listen.port) {
             throw SetupFailure("Cannot listen for nodes on \(listen): \(obstacle). Correct --address, or add --listen")
         }

@@ -17,6 +17,9 @@ struct Founding {
 
     func run(admin: String, password: String, report: inout SetupReport) async throws {
         try await createAdministrator(admin, password: password)
+        if setup.options.kit != nil {
+            report.revokedTokens = try await revokeOldMachines(as: .basic(user: admin, password: password))
+        }
         var context = try SavedContext(named: report.context)
         if await user(of: context.token) != admin {
             context.token = try await newToken(for: admin, as: .basic(user: admin, password: password))
@@ -43,6 +46,27 @@ struct Founding {
         return findings.filter { $0["check"].stringValue == "secrets" }.map {
             "\($0.text("problem")) \($0.text("fix"))"
         }
+    }
+
+    /// The original's machines may be in anybody's hands, and each that returns gets new tokens.
+    ///
+    /// - Returns: the names of the tokens. A trial keeps them.
+    private func revokeOldMachines(as login: Credentials) async throws -> [String] {
+        let root = APIRequest.ownRoot
+        let hold = try await send(APIRequest(.get, "cluster", "hold", root: root, about: "the hold"), as: login)
+        guard hold["cause"].stringValue != "TRIAL" else { return [] }
+        var body = JSONFields()
+        body["filter"] = JSONValue(members: ["name": JSONValue(members: ["$like": .string("* of *")])])
+        body["page"] = JSONValue(members: ["limit": .int(10_000)])
+        let search = APIRequest(.post, "tokens", "search", root: root, body: body, about: "the tokens")
+        let tokens = (try await send(search, as: login)["items"].arrayValue ?? []).filter {
+            MachineToken.node(ofName: $0.text("name"), user: $0.text("username"), hosts: [:]) != nil
+        }
+        for token in tokens {
+            let request = APIRequest(.delete, "tokens", token.text("tokenId"), root: root, about: "an old token")
+            try await send(request, as: login, ignoring: 404)
+        }
+        return tokens.map { $0.text("name") }.sorted()
     }
 
     private func prepareNewCluster(as login: Credentials, report: inout SetupReport) async throws {
@@ -97,7 +121,9 @@ struct Founding {
         // An option of the original node must not replace a setting that was restored.
         let inherited = try PeerOptions.load(from: machine.data)?.values.filter { given[$0.key] == $0.value } ?? [:]
         let all = try await send(Self.settingsRequest(.get, nil), as: login)["items"].arrayValue ?? []
-        let items = all.filter { inherited[$0["name"].stringValue ?? ""] == nil }
+        let items = all.filter {
+            inherited[$0.text("name")] == nil && (!setup.options.setAside || server.serve.given[$0.text("name")] != nil)
+        }
         let alarms = JSONValue.string("alarms")
         try await share(items.filter { $0["name"] != alarms }, of: given, as: login)
         // The machine asks for logins whatever becomes of the setting.

@@ -39,6 +39,7 @@ struct PeerAdvice {
         }
         for (name, prefix) in PeerOptions.stores.sorted(by: { $0.key < $1.key }) {
             guard let place = peer.location(name, for: serve.values) else { continue }
+            if name == "backup-dir", place.hasPrefix("s3://"), peer.hasBackupCredentials == true { continue }
             let obstacle = place.hasPrefix("s3://") ? credentialsObstacle(prefix) : try await folderObstacle(place)
             if let obstacle { warnings.append("This node uses --\(name) \(place), but \(obstacle).") }
         }

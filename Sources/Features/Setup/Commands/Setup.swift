@@ -21,7 +21,11 @@ struct Setup {
     init(_ options: SetupCommand) throws {
         self.options = options
         self.token = try options.join.map(Self.token)
-        self.machine = try Machine(data: options.data, keys: options.keys, isAdopting: options.ca != nil)
+        self.machine = try Machine(
+            data: options.data,
+            keys: options.keys,
+            isAdopting: options.ca != nil || options.setAside
+        )
         let present = try? ClusterSettings.load(folder: machine.data)
         guard options.ca == nil || present != nil else {
             throw ClientFailure.usage("'\(machine.data)' is not the data folder of a cluster's node; correct --data")
@@ -53,7 +57,8 @@ struct Setup {
     func note(_ step: String) { if !options.isJSON { Console.note(step) } }
 
     mutating func run() async throws {
-        let present = try formattedSettings()
+        let earlier = try EarlierNode(self)
+        let present = earlier == nil ? try formattedSettings() : nil
         let adoption = try adoption(of: present)
         var serve = try MachineOptions(
             options,
@@ -68,11 +73,11 @@ struct Setup {
             try adoption.check(serve)
             try await adoption.run(serve)
         } else if present == nil {
-            var formatting = try Formatting(self, serve: serve)
+            var formatting = try Formatting(self, serve: serve, replacing: earlier)
+            defer { report.warnings += formatting.warnings }
             try await formatting.run()
             welcome = formatting.welcome
             report.restore = formatting.restoreReport
-            report.warnings += formatting.warnings
         }
         guard let settings = try ClusterSettings.load(folder: machine.data), let keyring = try machine.keys.keyring()
         else { throw SetupFailure("'\(machine.data)' has changed meanwhile. Repeat the command") }
@@ -171,7 +176,7 @@ struct Setup {
             throw ClientFailure.usage("pass --admin NAME on the first machine, or --join TOKEN on the others")
         }
         let present = "'\(data)' is already node \(settings.nodeID) of cluster \(settings.clusterID)"
-        let remedy = "To give that node up, stop it and move the folder away"
+        let remedy = "To give that node up, add --set-aside to --restore or --join, or stop it and move the folder away"
         // With --ca the host is enough, whatever port the node was given.
         guard settings.address == address || options.ca != nil && options.address == settings.address.host else {
             throw SetupFailure("\(present), at \(settings.address). Correct --address, or leave it out")

@@ -30,7 +30,7 @@ struct SetupCommand: AsyncParsableCommand {
               thalweg cluster setup --address node3.example.com --join TOKEN --replace 3
               thalweg cluster setup --ca /root/ca
               thalweg cluster setup --address node1.example.com --admin ada \\
-                --restore /backup/thalweg --kit data.recovery-kit
+                --restore /var/backups/thalweg --kit data.recovery-kit --set-aside
             """
     )
 
@@ -120,6 +120,9 @@ struct SetupCommand: AsyncParsableCommand {
     @Flag(help: "With --restore: make a copy to look at, which does nothing outside until 'thalweg hold lift'.")
     var trial = false
 
+    @Flag(help: "With --restore or --join: stop the node that this machine has, and move its data aside.")
+    var setAside = false
+
     @Option(
         help: ArgumentHelp(
             "The CA of nodes that have a --tls-cert of their own. Default: the system's.",
@@ -150,6 +153,8 @@ struct SetupCommand: AsyncParsableCommand {
             (kit != nil || restore == nil, "--restore requires --kit. Without a kit, run 'thalweg restore' first."),
             (restore != nil || until == nil, "--until requires --restore."),
             (restore != nil || !trial, "--trial requires --restore."),
+            (restore != nil || join != nil || !setAside, "--set-aside requires --restore or --join."),
+            (!trial || !setAside, "A trial replaces no node, so it excludes --set-aside. Use another machine."),
             (until == nil || restoreTime != nil, "--until takes a time with its zone, like 2027-03-01T13:05:00Z."),
         ]
         if let broken = rules.first(where: { !$0.0 }) { throw ValidationError(broken.1) }

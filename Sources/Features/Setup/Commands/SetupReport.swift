@@ -21,6 +21,7 @@ struct SetupReport {
     var token: String?
     var kit: String?
     var restore: JSONValue?
+    var revokedTokens: [String] = []
     var warnings: [String] = []
 
     init(machine: Machine) { self.machine = machine }
@@ -54,6 +55,7 @@ struct SetupReport {
         fields["nodeId"] = .integer(Int(node))
         fields["restore"] = restore
         fields["copiedOptions"] = .array(copiedOptions.map { .string($0) })
+        fields["revokedTokens"] = .array(revokedTokens.map { .string($0) })
         fields["needsRestart"] = .bool(needsRestart)
         fields["warnings"] = .array(warnings.map { .string($0) })
         try Console.line(fields.value.compactText)
@@ -75,6 +77,9 @@ struct SetupReport {
         }
         if restore["hold"].stringValue == "TRIAL" {
             lines.append("This is a trial: the cluster does nothing outside until 'thalweg hold lift'.")
+        }
+        if restore["hold"].stringValue == "RESTORED" {
+            lines.append("The cluster is held while old nodes run: see 'thalweg hold'.")
         }
         if let file = restore["lostPeriod"]["file"].stringValue { lines.append("The known effects are in \(file).") }
         if let lost = restore["lostObjects"].arrayValue, !lost.isEmpty {
@@ -117,6 +122,9 @@ struct SetupReport {
             lines += ["", "The node's keys are in \(machine.keys.path). Adopt the other nodes one at a time."]
             if kit == nil { lines.append("Then write a recovery kit with: thalweg cluster recovery-kit FILE") }
         }
+        if !revokedTokens.isEmpty {
+            lines += ["", "The old machines' tokens are revoked: \(revokedTokens.joined(separator: ", "))."]
+        }
         if let kit {
             lines += [
                 "", "The recovery kit is \(kit). Move it off this machine, and keep it elsewhere:",
@@ -126,6 +134,7 @@ struct SetupReport {
         if let token {
             lines += ["", "Within an hour, run this on two more machines:"]
             lines.append("  thalweg cluster setup --address HOST --join \(token)")
+            if restore != nil { lines.append("On a machine of the old cluster, add --set-aside.") }
         }
         return lines
     }

@@ -87,6 +87,8 @@ package struct Keyring: Hashable, Codable, Sendable {
         return ids[0]
     }
 
+    package var isRestored: Bool { founder != nil }
+
     /// The same for a cluster and all that were restored from it.
     func origin() throws -> String { try founder ?? clusterID().description }
 
