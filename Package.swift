@@ -1203,8 +1203,9 @@ let targets: [Target] = [
     .tests(
         "Features/ProcessEngineTests",
         uses: [
-            "Alarms", "Authoring", "BackupCore", "BPMNModel", "BPMNParsing", "BuiltInJobs", "Bundles", "ClusterState",
-            "Connectors", "FEEL", "Identifiers", "Identity", "Inbox", "Objects", "Plugins", "ProcessEngine",
+            "Alarms", "Authoring", "BackupCore", "BPMNModel", "BPMNParsing", "BuiltInJobs", "Bundles", "Changes",
+            "ClusterState",
+            "Connectors", "FEEL", "Identifiers", "Identity", "Inbox", "JSON", "Objects", "Plugins", "ProcessEngine",
             "Randomness", "Records", "Runners", "Schedules", "SQLite", "StateMachine", "StateStore", "Subscriptions",
             "TestCatalogue", "Tiers", "TraceExport",
         ],

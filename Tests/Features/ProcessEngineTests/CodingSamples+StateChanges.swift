@@ -17,6 +17,14 @@ extension CodingSamples {
         return record
     }
 
+    private static var acceptingMigration: RuleMigrationRecord {
+        var record = migration
+        record.request.accepted = "ORDER"
+        return record
+    }
+
+    private static let checkedBatch = Command.CreateBatchOperation(.migrate, definitionKey: other, accepted: "")
+
     static var stateChangeEvents: [(name: String, event: any EventKind)] {
         [
             ("authorizationDecided", AuthorizationDecided(.init(key: key, actorID: text, rules: ["r"]))),
@@ -33,6 +41,10 @@ extension CodingSamples {
             Command(ChangeInstanceState(.rewind, of: key, reason: text)),
             Command(CreateRuleMigration(migration.request, reason: text, rate: 9)),
             Command(RehearseRuleMigration(migration.request, instances: [key, other])),
+            Command(CreateRuleMigration(acceptingMigration.request, reason: text, rate: 9)),
+            Command(RehearseRuleMigration(acceptingMigration.request, instances: [key])),
+            .migrateInstance(key, to: other, [], accepting: ""), .createBatchOperation(checkedBatch),
+            .rehearse(.init(key, checkedBatch)),
         ]
     }
 
@@ -40,6 +52,7 @@ extension CodingSamples {
         let contents: [BatchTransfer] = [
             .details(key, author, migration), .details(key, nil, nil), .turn(key, migration.progress.turn),
             .turnEnded(key, isDone: true), .counts(key, migration.progress.counts),
+            .details(key, nil, acceptingMigration), .items([], of: key, checkedBatch),
         ]
         return contents.map { .receive(.batch($0), sourceGroup: 1, sequence: 10) }
     }

@@ -1,6 +1,8 @@
 import BPMNModel
-import ProcessEngine
+import Records
 import StateStore
+
+@testable import ProcessEngine
 
 /// Whether everything that is active waits for something that may happen.
 extension EngineHarness {
@@ -26,6 +28,9 @@ extension EngineHarness {
         {
             return true
         }
+        if try state.isWaitingForLock(element.key) { return true }
+        // A step that is rewound to starts when what it follows has ended and is undone.
+        if try state.rows(ReentryRecord.self).get(element.key)?.isRepetition == false { return true }
         if let target = element.waitsFor {
             if let job = try state.job(target), job.state != .completed, job.state != .canceled { return true }
             if let task = try state.userTask(target), !task.state.isFinal { return true }

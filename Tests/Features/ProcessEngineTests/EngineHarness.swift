@@ -4,6 +4,7 @@ import ClusterState
 import FEEL
 import Foundation
 import Identifiers
+import JSON
 import ProcessEngine
 import Records
 import SQLite
@@ -19,6 +20,12 @@ struct TestModelReader: ModelReader {
         } catch {
             throw Rejection(.invalidArgument, error.description)
         }
+    }
+
+    /// The tests write their YAML as JSON.
+    func document(inYAML content: [UInt8], resourceName: String) throws(Rejection) -> JSONValue {
+        guard let document = try? JSONParser.parse(content) else { throw Rejection(.invalidArgument, "No JSON") }
+        return document
     }
 }
 

@@ -143,7 +143,7 @@ extension RandomModel {
     }
 
     /// An activity with boundary events of all kinds.
-    private mutating func interruptible(_ size: Int, _ depth: Int) -> Block {
+    mutating func interruptible(_ size: Int, _ depth: Int) -> Block {
         let isTask = random.chance(40)
         let host = isTask ? work().entry : callsOthers && random.chance(30) ? call() : subProcess(size, depth).entry
         let merge = add("exclusiveGateway")
@@ -159,7 +159,9 @@ extension RandomModel {
             // One that stays open for messages would take them from all that wait inside.
             let isOpen = !definition.contains("error") && !definition.contains("message") && random.chance(40)
             guard isOpen else {
+                let withoutEvent = content
                 flow(add("boundaryEvent", attached, inside: definition), merge)
+                if definition.contains("message"), varies("event", at: host) { content = withoutEvent }
                 continue
             }
             let definition = definition.replacing("timeDuration>PT2M", with: "timeCycle>R2/PT1M")
@@ -207,8 +209,9 @@ extension RandomModel {
     // MARK: Undoing
 
     /// An activity that can be undone.
-    private mutating func undoable() -> String {
+    mutating func undoable() -> String {
         let task = random.chance(70) ? work().entry : add("manualTask", inside: marker(30))
+        let withoutHandler = content
         let event = add(
             "boundaryEvent",
             "attachedToRef=\"\(task)\"",
@@ -222,13 +225,14 @@ extension RandomModel {
             inside: marker(15)
         )
         content += "<association id=\"\(newID())\" sourceRef=\"\(event)\" targetRef=\"\(handler)\"/>\n"
+        if varies("handler", at: task) { content = withoutHandler }
         return task
     }
 
-    private mutating func compensated(_ size: Int, _ depth: Int) -> Block {
+    mutating func compensated(_ size: Int, _ depth: Int) -> Block {
         let task = undoable()
         let inside = block(size, depth: depth)
-        let reference = random.chance(40) ? "activityRef=\"\(task)\"" : ""
+        let reference = random.chance(40) && !varies("handler", at: task) ? "activityRef=\"\(task)\"" : ""
         let undo = add("intermediateThrowEvent", inside: "<compensateEventDefinition \(reference)/>")
         flow(task, inside.entry)
         flow(inside.exit, undo)

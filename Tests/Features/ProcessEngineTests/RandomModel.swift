@@ -20,6 +20,8 @@ struct RandomModel {
         var blocks: Set<Block>
         /// End events that end everything beside them.
         var enders: Set<String>
+        /// For each task with an exclusion, the one whose approver it excludes.
+        var reviews: [String: String]
     }
 
     var random: SplitMix64
@@ -28,6 +30,9 @@ struct RandomModel {
     /// Whether that is an ad-hoc sub-process, where nothing begins or ends by itself.
     var isAdHoc = false
     let callsOthers: Bool
+    /// Nil for plain BPMN. Otherwise there are regions, service nodes, webhooks, types and exclusions too.
+    let variation: Variation?
+    var reviews: [String: String] = [:]
     private var count: Int
     private let omitted: Set<UInt64>
     private var seeds: [UInt64] = []
@@ -37,13 +42,24 @@ struct RandomModel {
     /// - Parameters:
     ///   - omitted: seeds of blocks that become a task which does nothing.
     ///   - name: of the process; another one makes another version.
-    static func file(seed: UInt64, without omitted: Set<UInt64> = [], name: String = "first") -> File {
-        var main = RandomModel(seed: seed, count: 0, without: omitted, callsOthers: true)
-        var called = RandomModel(seed: seed &+ 1_000_000_007, count: 10_000, without: omitted, callsOthers: false)
+    static func file(
+        seed: UInt64,
+        without omitted: Set<UInt64> = [],
+        name: String = "first",
+        variation: Variation? = nil
+    ) -> File {
+        var main = RandomModel(seed: seed, count: 0, without: omitted, callsOthers: true, variation)
+        var called = RandomModel(
+            seed: seed &+ 1_000_000_007,
+            count: 10_000,
+            without: omitted,
+            callsOthers: false,
+            variation
+        )
         let text = """
             <?xml version="1.0"?>
             <definitions xmlns="http://www.omg.org/spec/BPMN/20100524/MODEL" \
-            xmlns:zeebe="http://camunda.org/schema/zeebe/1.0" targetNamespace="t">
+            xmlns:zeebe="http://camunda.org/schema/zeebe/1.0" xmlns:thalweg="urn:thalweg:bpmn:1" targetNamespace="t">
             \(main.process("main", name: name, size: 14))
             \(called.process("called", name: name, size: 4))
             <message id="go" name="go"><extensionElements><zeebe:subscription correlationKey="=key"/></extensionElements>\
@@ -51,17 +67,20 @@ struct RandomModel {
             <signal id="alarm" name="alarm"/>
             <error id="e" errorCode="E"/>
             <escalation id="late" escalationCode="late"/>
+            \(variation?.declarations ?? "")
             </definitions>
             """
         return File(
-            text: text,
+            text: variation?.renamed(text) ?? text,
             seeds: main.seeds + called.seeds,
             blocks: main.blocks.union(called.blocks),
-            enders: main.enders.union(called.enders)
+            enders: main.enders.union(called.enders),
+            reviews: main.reviews
         )
     }
 
-    private init(seed: UInt64, count: Int, without omitted: Set<UInt64>, callsOthers: Bool) {
+    private init(seed: UInt64, count: Int, without omitted: Set<UInt64>, callsOthers: Bool, _ variation: Variation?) {
+        self.variation = variation
         self.random = SplitMix64(seed: seed)
         self.count = count
         self.omitted = omitted
@@ -73,6 +92,7 @@ struct RandomModel {
         let listener = random.chance(20) ? listeners(events) : ""
         return """
             <process id="\(id)" name="\(name)" isExecutable="true">\(wrapped(listener))
+            \(variation == nil ? "" : "<dataObject id=\"\(id)-r\" name=\"r\" itemSubjectRef=\"item\"/>")
             \(scope(size, depth: 0))
             </process>
             """
@@ -152,9 +172,10 @@ struct RandomModel {
         _ tag: String,
         _ attributes: String = "",
         extensions: String = "",
-        inside: String = ""
+        inside: String = "",
+        id: String? = nil
     ) -> String {
-        let id = newID()
+        let id = id ?? newID()
         content += "<\(tag) id=\"\(id)\" \(attributes)>\(wrapped(extensions))\(inside)</\(tag)>\n"
         return id
     }
@@ -183,6 +204,7 @@ struct RandomModel {
         let outer = random
         random = SplitMix64(seed: seed)
         defer { random = outer }
+        guard variation == nil else { return varied(seed) { $0.adaptive(size, depth: depth) } }
         let block = size > 1 && depth < 6 ? compound(size - 1, depth: depth) : leaf()
         blocks.insert(block)
         return block

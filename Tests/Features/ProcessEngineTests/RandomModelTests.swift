@@ -21,6 +21,22 @@ import Tiers
     }
 }
 
+/// Models with regions, service nodes, webhooks, types and exclusions, whose instances are rewound and given other
+/// models while they run.
+@Suite struct RandomVersionTests {
+    @Test func `a change to an equal model alters no outcome`() {
+        RandomSeeds.run(.equal, seeds: Tier.isLong ? 1...60 : 1...6, expecting: ["ad hoc", "to a version", "by a map"])
+    }
+
+    @Test func `an accepted change keeps each compensation, exclusion and awaited message`() {
+        let expected = [
+            "ad hoc", "to a version", "by a map", "rewind", "excluded", "COMP_UNMAPPED", "EXCLUSION_LOST",
+            "MESSAGE_LOST", "VAR_TYPE", "PAST_INSERT",
+        ]
+        RandomSeeds.run(.any, seeds: Tier.isLong ? 1...150 : 1...16, expecting: expected)
+    }
+}
+
 /// The seeds that are run: some, or those of `THALWEG_SEEDS`, `FIRST` or `FIRST..LAST`.
 enum RandomSeeds {
     static let partCount: UInt64 = 8
@@ -42,11 +58,28 @@ enum RandomSeeds {
         for seed in chosen ?? usual where seed % partCount == part {
             // Whatever ends the process is found by this line.
             if chosen != nil { print("seed \(seed)\(isChanged ? ", changed" : "")") }
-            let course = RandomCourse(seed: seed, isChanged: isChanged)
-            let outcome = course.run()
-            guard let kind = outcome.kind else { continue }
-            let isNew = known.withLock { $0.insert(kind).inserted }
-            Issue.record("\(isNew ? RandomCourse.report(course) : "seed \(seed) fails as well: \(outcome.faults[0])")")
+            run(RandomCourse(seed: seed, isChanged: isChanged))
         }
+    }
+
+    /// - Parameter expecting: what must have happened at least once, or the seeds prove little.
+    static func run(_ changes: RandomCourse.ModelChanges, seeds: ClosedRange<UInt64>, expecting: [String]) {
+        var tally: [String: Int] = [:]
+        for seed in chosen ?? seeds {
+            let outcome = run(RandomCourse(seed: seed, isChanged: false, modelChanges: changes))
+            tally.merge(outcome.tally, uniquingKeysWith: +)
+            if chosen != nil { print("seed \(seed), \(changes): \(outcome.tally)") }
+        }
+        if chosen == nil { #expect(expecting.filter { tally[$0] == nil } == [], "\(tally)") }
+    }
+
+    @discardableResult
+    private static func run(_ course: RandomCourse) -> RandomCourse.Outcome {
+        let outcome = course.run()
+        guard let kind = outcome.kind else { return outcome }
+        let isNew = known.withLock { $0.insert(kind).inserted }
+        let repeated = "seed \(course.seed) fails as well: \(outcome.faults.prefix(3).joined(separator: "; "))"
+        Issue.record("\(isNew ? RandomCourse.report(course) : repeated)")
+        return outcome
     }
 }

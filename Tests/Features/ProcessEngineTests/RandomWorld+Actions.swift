@@ -123,8 +123,7 @@ extension RandomWorld {
         guard let instance = try anyInstance(&random) else { return }
         let isSuspended = instance.suspendedAt != nil
         note("\(instance.key) is \(isSuspended ? "resumed" : "suspended")")
-        // Chosen by the key, so that each seed draws the same numbers as ever.
-        let options = instance.key.rawValue
+        let options = random.next(below: 4)
         let suspension = Command.suspendInstance(
             instance.key,
             includesCalled: options & 1 == 0,
@@ -135,7 +134,8 @@ extension RandomWorld {
 
     /// To the newest version, whose elements have the same ids.
     private func migrate(_ random: inout SplitMix64) throws {
-        guard let instance = try anyInstance(&random),
+        // Camunda's migration is not checked, so it must not lead to another model.
+        guard course.modelChanges != .any, let instance = try anyInstance(&random),
             let id = try harness.state.definition(instance.definitionKey)?.processID,
             let target = try harness.state.latestDefinition(processID: id, tenantID: instance.tenantID),
             let layout = try harness.state.processLayout(instance.definitionKey)

@@ -1,6 +1,7 @@
 import BPMNModel
 import ProcessEngine
 import Randomness
+import StateMachine
 import StateStore
 
 /// Instances of a random model, and everybody who has to do with them.
@@ -8,8 +9,12 @@ final class RandomWorld {
     let harness: EngineHarness
     private(set) var notes: [String] = []
     let course: RandomCourse
-    private let model: RandomModel.File
+    let model: RandomModel.File
     private let environment: EngineEnvironment
+    var story: [String] = []
+    var tally: [String: Int] = [:]
+    /// Instances that were rewound or the like, and may wait for ever.
+    var steered: Set<Key> = []
 
     init(_ course: RandomCourse, _ model: RandomModel.File) throws {
         var random = SplitMix64(seed: course.seed)
@@ -17,17 +22,27 @@ final class RandomWorld {
         limits.stepsPerCommand = [1, 3, 10, 500].randomElement(using: &random) ?? 500
         limits.childrenPerStep = [1, 2, 100].randomElement(using: &random) ?? 100
         limits.loopRowsPerStep = [3, 1_000].randomElement(using: &random) ?? 1_000
+        // Where a chain of steps is divided depends on the steps before it, which a change adds to.
+        let hasTwin = course.modelChanges == .equal || course.modelChanges == .never
+        if hasTwin { limits.stepsPerCommand = 500 }
         self.course = course
         self.model = model
         environment = EngineEnvironment(modelReader: TestModelReader(), limits: limits)
         harness = try EngineHarness(limits: limits)
         harness.longestChain = max(100, 20_000 / limits.stepsPerCommand)
-        harness.continuesChains = random.chance(50)
+        harness.continuesChains = random.chance(50) || hasTwin
         harness.instances.savesAtOnce = random.chance(50)
+        if course.modelChanges != nil { try harness.deploy(RandomModel.Variation.resources) }
         try deploy(model.text)
         // What runs may become an instance of another version, in which nothing else is different.
-        try deploy(RandomModel.file(seed: course.seed, without: course.omitted, name: "second").text)
-        for number in 0..<2 { _ = try harness.start("main", ["r": "\(number)", "key": "\"k\""]) }
+        try deploy(course.file("second").text)
+        for number in 0..<2 {
+            let variables = harness.document(["r": "\(number)", "key": "\"k\""])
+            let creation = Command.createInstance(
+                .init(definition: .processID("main", version: nil), variables: variables)
+            )
+            try harness.send(Command(creation.content, by: Requester(subject: "rita")))
+        }
         if course.isChanged { try startAnywhere(&random) }
     }
 
@@ -46,7 +61,8 @@ final class RandomWorld {
         )
     }
 
-    private func deploy(_ text: String) throws {
+    @discardableResult
+    func deploy(_ text: String) throws -> Answer.Deployment {
         try harness.deploy([DeploymentResource(name: "random.bpmn", content: Array(text.utf8))])
     }
 
@@ -61,14 +77,15 @@ final class RandomWorld {
                 notes.append("    refused: \(rejection.reason.prefix(200))")
             }
             try harness.instances.save()
-            let faults = try harness.faults() + harness.stuckElements()
+            let faults = try adapt(SplitMix64(seed: ~seed)) + harness.faults() + harness.stuckElements()
             if !faults.isEmpty { return faults.map { "after step \(number): \($0)" } }
         }
         if !course.isChanged {
             notes.append("everybody helps")
-            try help()
+            try help(rounds: steered.isEmpty ? 300 : 6)
+            if course.modelChanges != nil { try tell() }
             let left = try active()
-            if !left.isEmpty {
+            if !left.isEmpty, steered.isEmpty {
                 let elements = try left.flatMap { try harness.active($0.key) }
                 return ["instances do not end: \(elements.joined(separator: ", ")) are active"]
             }
@@ -86,8 +103,8 @@ final class RandomWorld {
     // MARK: The end
 
     /// Everybody does what instances wait for until all have ended.
-    private func help() throws {
-        for round in 0..<300 {
+    private func help(rounds: Int) throws {
+        for round in 0..<rounds {
             let instances = try active()
             if instances.isEmpty { return }
             for instance in instances {
@@ -104,6 +121,7 @@ final class RandomWorld {
             // What comes from outside begins new work, again and again: that of before is done first.
             for _ in 0..<100 where try work() { try resolveIncidents() }
             try harness.publish("go", key: "k", ttl: round.isMultiple(of: 2) ? 0 : 30_000)
+            if course.modelChanges != nil { try callWebhooks() }
             try attempt(.broadcastSignal("alarm"))
             try harness.pass(minutes: 4)
         }
@@ -138,7 +156,7 @@ final class RandomWorld {
     func completeUserTasks() throws -> Int {
         try harness.instances.save()
         let open = try StateDump.userTasks(harness.state).filter { $0.state == .created }
-        for task in open { try attempt(.completeUserTask(task.key, variables: .init(), action: nil)) }
+        for task in open { try complete(task) }
         return open.count
     }
 
@@ -163,7 +181,7 @@ final class RandomWorld {
         let tables = [
             "timer", "message_subscription", "signal_subscription", "condition_subscription", "taken_flow",
             "continuation", "held_input", "loop", "loop_items", "loop_instance", "complex_gateway", "signal",
-            "variable_changes", "user_task_change",
+            "variable_changes", "user_task_change", "variable_lock", "region_variable",
         ]
         var faults = try tables.filter { try StateDump.count($0, harness.state) != 0 }.map { "rows are left in \($0)" }
         faults += try harness.faults()
