@@ -932,8 +932,9 @@ let targets: [Target] = [
         named: "ProjectsFeature",
         .cold,
         uses: [
-            "CommandLineClient", "FeatureKit", "HTTPAPI", "HTTPMessages", "ProcessEngine", "ProcessesFeature",
-            "ProjectsCommands",
+            "BPMNModel", "BPMNParsing", "CommandLineClient", "ConnectorKit", "Connectors", "FeatureKit", "Gateway",
+            "HTTPAPI", "HTTPMessages", "Identity", "IdentityFeature", "JSON", "JSONSchema", "ProcessEngine",
+            "ProcessesCommands", "ProcessesFeature", "ProjectsCommands", "Runners", "StateMachine",
         ]
     ),
     .library(

@@ -1,12 +1,15 @@
 package import CommandLineClient
 import FeatureKit
 package import HTTPAPI
+package import ProcessesFeature
 import ProjectsCommands
 
 /// A folder of models, settings and tests: testing it, applying it to a tenant, and exporting one.
 package struct ProjectsFeature: Feature {
-    package init() {}
+    private let compile: DeploymentCompiler
 
-    package var routes: [Route] { ResourceVersionRoutes.routes }
+    package init(compile: @escaping DeploymentCompiler) { self.compile = compile }
+
+    package var routes: [Route] { ResourceVersionRoutes.routes + CheckRoutes.routes(compile: compile) }
     package var commands: Subcommands { [.processes: [TestCommand.self, ApplyCommand.self, ExportCommand.self]] }
 }

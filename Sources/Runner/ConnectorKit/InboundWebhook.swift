@@ -36,14 +36,17 @@ package struct InboundWebhook: Sendable {
         elementID = element.id
         isProcessStart = element.kind == .startEvent && element.parent == 0
         isPlainStart = isProcessStart && element.event == nil
-        switch element.eventParts.first {
-        case .message(let message)?:
-            messageName =
-                switch message.name {
-                case .literal(let text): text
-                case .feel(let source): Self.constant("=" + source)
-                }
-        default: messageName = nil
+        messageName = element.eventParts.first.flatMap(Self.messageName)
+    }
+
+    /// The fixed names of the messages that an element waits for or sends.
+    package static func messageNames(of element: Element) -> [String] { element.eventParts.compactMap(messageName) }
+
+    private static func messageName(of event: EventDefinition) -> String? {
+        guard case .message(let message) = event else { return nil }
+        return switch message.name {
+        case .literal(let text): text
+        case .feel(let source): constant("=" + source)
         }
     }
 

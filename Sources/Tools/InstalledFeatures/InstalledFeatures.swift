@@ -60,7 +60,7 @@ package let installedFeatures: [any Feature] = [
     InsightFeature(),
     BundlesFeature(),
     AuthoringFeature(compile: BundleRoutes.prepare),
-    ProjectsFeature(),
+    ProjectsFeature(compile: BundleRoutes.prepare),
     PluginsFeature(),
     BackupFeature(),
     FleetFeature(),

@@ -168,6 +168,7 @@ struct ServerRun {
             rules: options.webhooks.rules,
             logger: logger
         )
+        api.services[(any WebhookDirectory).self] = api.services[ConnectorModels.self]
         api.services[PluginServices.self] = try options.plugins.services()
         api.services[CheckupSettings.self] = CheckupSettings(data: data, certificate: options.access.tlsCert)
         options.console.configure(&api)

@@ -2,7 +2,7 @@ import BPMNModel
 import BPMNParsing
 import ConnectorKit
 import Gateway
-import HTTPAPI
+package import HTTPAPI
 import Identifiers
 package import Logs
 package import OutboundHTTP
@@ -81,6 +81,12 @@ package final class ConnectorModels: Sendable {
             tasks[id] = task
         }
         return task
+    }
+}
+
+extension ConnectorModels: WebhookDirectory {
+    package func claimants(in tenantID: String, _ call: Call) async throws -> [String: [String]] {
+        try await webhooks.claimants(in: tenantID, call)
     }
 }
 

@@ -26,32 +26,24 @@ enum InboundRoutes {
         }
         let context = Call.unescaped(call.parameter.utf8)
         let tenantID = try call.tenantID(named: call.queryText("tenantId") ?? defaultTenantID)
-        let versions = try await models.webhooks.versions(context, tenantID: tenantID, call)
-        guard !versions.isEmpty else {
+        let path = try await models.webhooks.path(context, tenantID: tenantID, call)
+        guard let newest = path.served.first else {
             throw Problem.notFound("No deployed process has the webhook \(Problem.quoted(context))")
         }
-        guard versions.count(where: \.isLatest) <= 1 else {
-            throw Problem(
-                status: 409,
-                title: "INVALID_STATE",
-                detail: "Several processes have this webhook. Give each its own 'inbound.context'"
-            )
-        }
         do {
-            return try await deliver(WebhookRequest(call, tenantID: tenantID), to: versions)
+            return try await deliver(WebhookRequest(call, tenantID: tenantID), to: path)
         } catch let declined as WebhookDelivery.Declined {
-            return try declined.response(methods: Set(versions[0].endpoints.map(\.webhook.method)).sorted())
+            return try declined.response(methods: Set(newest.endpoints.map(\.webhook.method)).sorted())
         } catch let fault as ConnectorExpressions.Fault {
             throw WebhookDelivery.unprocessable(fault.text)
         }
     }
 
     /// Each version judges the request by its own settings. If none takes it, the newest one's reason is the response.
-    private static func deliver(_ request: WebhookRequest, to versions: [WebhookIndex.Version]) async throws -> Response
-    {
+    private static func deliver(_ request: WebhookRequest, to path: WebhookIndex.Path) async throws -> Response {
         var (accepted, refusals) = ([WebhookDelivery](), [any Error]())
         var outage: Problem?
-        for (place, version) in versions.enumerated() {
+        for (place, version) in path.served.enumerated() {
             do {
                 switch try await admission(of: request, to: version) {
                 case .reply(let response): if place == 0 { return response }
@@ -66,6 +58,9 @@ enum InboundRoutes {
                     outage = outage ?? problem
                 }
             }
+        }
+        for delivery in accepted {
+            if let renamed = try await delivery.underFormerName(in: path) { return try await renamed.run() }
         }
         if accepted.count > 1 || outage != nil {
             // The oldest instances have waited longest.

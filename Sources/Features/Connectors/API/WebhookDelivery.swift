@@ -50,12 +50,12 @@ struct WebhookDelivery {
     /// Without credentials.
     private let scope: JSONObject
     private let correlationKey: String
+    private(set) var messageName: String?
 
     private var webhook: InboundWebhook { endpoint.webhook }
     private var call: Call { request.call }
     private var tenantID: String { request.tenantID }
 
-    var messageName: String? { webhook.messageName }
     /// False if it fails unless an instance waits for it now.
     var needsNoWaitingInstance: Bool { webhook.isProcessStart || !webhook.isSynchronous }
 
@@ -102,7 +102,8 @@ struct WebhookDelivery {
                 request: request,
                 expressions: expressions,
                 scope: scope,
-                correlationKey: key ?? ""
+                correlationKey: key ?? "",
+                messageName: webhook.messageName
             )
         )
     }
@@ -110,15 +111,38 @@ struct WebhookDelivery {
     /// Whether an instance waits for it now.
     func isAwaited() async throws -> Bool { try await waitingInstance() != nil }
 
-    private func waitingInstance() async throws -> Key? {
-        guard let messageName else { return nil }
+    /// The delivery for an instance that waits at this webhook under the name that its message had before a migration.
+    func underFormerName(in path: WebhookIndex.Path) async throws -> WebhookDelivery? {
+        let own = path.served.first { $0.definitionKey == endpoint.definitionKey }?.modelNames ?? []
+        guard messageName != nil, !webhook.isProcessStart, !path.knownNames.isSubset(of: own) else { return nil }
         let view = View.messageSubscription
-        let filters = [
-            view.equals("messageName", .text(messageName)), view.equals("correlationKey", .text(correlationKey)),
-            view.equals("tenantId", .text(tenantID)), view.equals("messageSubscriptionType", .text("PROCESS_EVENT")),
+        for row in try await subscriptions(to: path.knownNames.subtracting(own).sorted(), limit: 1_000) {
+            let (definition, element) = (row.integer("processDefinitionKey", of: view), row.text("elementId", of: view))
+            let waitsHere = path.endpoints.contains {
+                $0.definitionKey.rawValue == definition && $0.webhook.elementID == element
+                    && $0.webhook.messageName == messageName
+            }
+            guard waitsHere else { continue }
+            var renamed = self
+            renamed.messageName = row.text("messageName", of: view)
+            return renamed
+        }
+        return nil
+    }
+
+    private func waitingInstance() async throws -> Key? {
+        guard let messageName, let row = try await subscriptions(to: [messageName], limit: 1).first else { return nil }
+        return Key(row.integer("processInstanceKey", of: .messageSubscription) ?? 0)
+    }
+
+    private func subscriptions(to names: [String], limit: Int) async throws -> [ViewRow] {
+        let view = View.messageSubscription
+        let filters: [SearchFilter] = [
+            .compare(field: view.position("messageName"), .in, values: names.map { .text($0) }),
+            view.equals("correlationKey", .text(correlationKey)), view.equals("tenantId", .text(tenantID)),
+            view.equals("messageSubscriptionType", .text("PROCESS_EVENT")),
         ]
-        let rows = try await call.currentPage(SearchRequest(view: view, filter: .all(filters), limit: 1)).rows
-        return rows.first.map { Key($0.integer("processInstanceKey", of: view) ?? 0) }
+        return try await call.currentPage(SearchRequest(view: view, filter: .all(filters), limit: limit)).rows
     }
 
     // MARK: The effect

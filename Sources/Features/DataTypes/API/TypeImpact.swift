@@ -15,6 +15,7 @@ final class TypeImpact {
         "name": .text, "currentVersion": Shape.integer.orNull, "compatible breaking": .boolean,
         "changes": [TypeRoutes.violation],
         "users": [["kind id type": .text, "version?": .integer, "elementId? variable?": .text]],
+        "keptBy": [["processDefinitionId": .text, "version instances": .integer]],
         "checkedValues misfitCount": .integer,
         "misfits": [
             [
@@ -44,6 +45,8 @@ final class TypeImpact {
     private var schemas: [String: TypeSchema] = [:]
     private var users: [JSONValue] = []
     private var misfits: [JSONValue] = []
+    /// The versions whose instances have the type.
+    private var running: [RunningVersion] = []
     private var (checkedCount, misfitCount): (Int64, Int64) = (0, 0)
 
     init(_ call: Call, of name: TypeName, content: [UInt8], tenantID: String) async throws {
@@ -75,10 +78,15 @@ final class TypeImpact {
         try await self.findServices()
         try await self.findCollections()
         try await self.findSubscriptions()
+        let keeping = (changes.isEmpty ? [] : self.running).map {
+            JSONValue(members: [
+                "processDefinitionId": .string($0.processID), "version": .int($0.version), "instances": .int($0.count),
+            ])
+        }
         return JSONValue(members: [
             "name": .string(self.name.name), "currentVersion": current?.name.version.map { .int(Int64($0)) } ?? .null,
             "compatible": .bool(changes.isEmpty), "breaking": .bool(!changes.isEmpty || self.misfitCount > 0),
-            "changes": .array(changes.map(\.json)), "users": .array(self.users),
+            "changes": .array(changes.map(\.json)), "users": .array(self.users), "keptBy": .array(keeping),
             "checkedValues": .int(self.checkedCount), "misfitCount": .int(self.misfitCount),
             "misfits": .array(self.misfits),
         ])
@@ -128,15 +136,20 @@ final class TypeImpact {
             definitions.append((key, row.text("processDefinitionId", of: view), row.integer("version", of: view) ?? 0))
         }
         let newest = Dictionary(definitions.map { ($0.id, $0.version) }, uniquingKeysWith: max)
-        definitions += try await self.privateVersions()
+        let running = try await self.call.runningVersions(tenantID: self.tenantID)
+        definitions = definitions.filter { $0.version == newest[$0.id] }
+        let latest = Set(definitions.map(\.key))
+        definitions += running.filter { !latest.contains($0.key) }.map { ($0.key, $0.processID, $0.version) }
+        definitions.sort { $0.key < $1.key }
         let names = self.schemas.keys.map { Array($0.utf8) }
         for (key, id, version) in definitions {
-            let request = SearchRequest(view: .processInstance, filter: Self.running(key), limit: 1)
-            if version != newest[id], try await self.call.seeingAll.page(request).rows.isEmpty { continue }
             let model = try await self.call.model(ofDefinition: key, id: id) { xml in
                 names.contains { xml.firstRange(of: $0) != nil }
             }
             guard let model else { continue }
+            if model.typeUses.contains(where: { self.schemas[$0.object.type] != nil }) {
+                self.running += running.filter { $0.key == key }
+            }
             for element in model.elements {
                 let uses = [("process", element.dataObjects), ("form", element.form == nil ? element.formData : [])]
                 for (kind, objects) in uses {
@@ -150,23 +163,6 @@ final class TypeImpact {
             }
             try await self.checkVariables(of: model, key)
         }
-    }
-
-    /// Only the group of its instance has a private version, so the search for definitions does not find it.
-    private func privateVersions() async throws -> [(key: Key, id: String, version: Int64)] {
-        let view = View.processInstance
-        let filter = SearchFilter.all([
-            view.equals("tenantId", .text(self.tenantID)), Self.isRunning,
-            .compare(field: view.position("processDefinitionVersion"), .less, values: [.integer(0)]),
-        ])
-        var found: [(key: Key, id: String, version: Int64)] = []
-        var seen: Set<Key> = []
-        try await self.call.seeingAll.forEachRow(of: view, filter) { row in
-            let key = Key(row.integer("processDefinitionKey", of: view) ?? 0)
-            let version = row.integer("processDefinitionVersion", of: view) ?? 0
-            if seen.insert(key).inserted { found.append((key, row.text("processDefinitionId", of: view), version)) }
-        }
-        return found
     }
 
     private func findServices() async throws {
@@ -240,12 +236,8 @@ final class TypeImpact {
 
     // MARK: Stored values
 
-    private static var isRunning: SearchFilter {
-        .compare(field: View.processInstance.position("state"), .in, values: [.text("ACTIVE"), .text("SUSPENDED")])
-    }
-
     private static func running(_ definition: Key) -> SearchFilter {
-        .all([View.processInstance.equals("processDefinitionKey", .key(definition)), Self.isRunning])
+        .all([View.processInstance.equals("processDefinitionKey", .key(definition)), Call.isRunningInstance])
     }
 
     private func checkVariables(of model: ProcessModel, _ definition: Key) async throws {

@@ -16,6 +16,13 @@ package struct ImpactReport {
         if version.isEmpty { return ["\(name) is a new type."] }
         if self.items("changes").isEmpty { return ["Compatible with \(name)@\(version)."] }
         return ["Not compatible with \(name)@\(version):"] + self.items("changes").map { "  " + TypesCommand.line($0) }
+            + self.items("keptBy").map {
+                let version =
+                    $0.digits("version").hasPrefix("-") ? "a private version" : "version " + $0.digits("version")
+                let process = TerminalText.sanitized($0.text("processDefinitionId"))
+                return "Running instances that keep their type until they are migrated: "
+                    + "\($0.digits("instances")) of \(process), \(version)"
+            }
     }
 
     private func users(width: Int?) -> [String] {

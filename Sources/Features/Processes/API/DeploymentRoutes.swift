@@ -70,6 +70,34 @@ package struct DeploymentRoutes: Sendable {
         skipping ownPart: String? = nil,
         command: (([DeploymentResource], String) -> Command)? = nil
     ) async throws -> Response {
+        let (written, tenantID, retiring) = try Self.parts(of: call, skipping: ownPart, mayRetire: command == nil)
+        try await call.checkQuota(of: tenantID, startsInstance: false)
+        let (resources, warnings) = try await compile(written, call)
+        let usual = Command.deploy(resources: resources, tenantID: tenantID, retiring: retiring)
+        let answer = try await call.submit(command?(resources, tenantID) ?? usual)
+        guard let deployment = answer.deployment else { throw Call.unexpectedAnswer(Command.Deploy.name) }
+        call.note?.set(created: deployment.key, tenantID: deployment.tenantID)
+        // The deployment has succeeded even if this query fails.
+        let missing = (try? await call.missingTypes(in: resources, tenantID: tenantID)) ?? []
+        let unguarded = call.access == nil ? resources : []
+        let unused = await Task.detached {
+            resources.flatMap { SettingReview.warnings(in: $0.content, of: $0.name) }
+                + unguarded.flatMap { SettingReview.warningsWithoutLogin(in: $0.content, of: $0.name) }
+        }.value
+        let decisions = await DecisionReader.warnings(of: resources)
+        let services = (try? await Self.serviceWarnings(of: deployment, resources, call)) ?? []
+        let mistakes = await call.expressionWarnings(in: written, tenantID: tenantID)
+        let starts = await call.startWarnings(about: deployment.processes.map(\.processID), tenantID: tenantID)
+        let kept = (try? await call.keptTypes(after: deployment)) ?? []
+        let taken = (try? await call.takenWebhooks(of: deployment, resources)) ?? []
+        let all = [warnings, missing, decisions, unused, services, mistakes, starts, kept, taken]
+        return Self.response(deployment, warnings: all.flatMap { $0 })
+    }
+
+    /// What the form of a deployment has.
+    package static func parts(of call: Call, skipping ownPart: String? = nil, mayRetire: Bool = true) throws
+        -> (resources: [DeploymentResource], tenantID: String, retiring: [String])
+    {
         let contentType = call.request.header("Content-Type")
         let bytes = call.request.body
         let body = try MultipartBody(bytes, contentType: contentType)
@@ -81,7 +109,7 @@ package struct DeploymentRoutes: Sendable {
                 resources.append(try Self.resource(part, of: body))
             } else if part.name == "tenantId" {
                 tenantID = try RequestObject.checkedTenantID(String(decoding: bytes[part.content], as: UTF8.self))
-            } else if part.name == "retire", command == nil {
+            } else if part.name == "retire", mayRetire {
                 retiring.append(try Self.processID(Array(bytes[part.content]), after: retiring.count))
             } else {
                 throw Problem.invalid(
@@ -93,27 +121,7 @@ package struct DeploymentRoutes: Sendable {
         guard !resources.isEmpty, resources.count <= Self.resourceLimit else {
             throw Problem.invalid("A deployment must have 1 to \(Self.resourceLimit) resources, not \(resources.count)")
         }
-        try await call.checkQuota(of: tenantID, startsInstance: false)
-        let written = resources
-        let warnings: [String]
-        (resources, warnings) = try await compile(resources, call)
-        let usual = Command.deploy(resources: resources, tenantID: tenantID, retiring: retiring)
-        let answer = try await call.submit(command?(resources, tenantID) ?? usual)
-        guard let deployment = answer.deployment else { throw Call.unexpectedAnswer(Command.Deploy.name) }
-        call.note?.set(created: deployment.key, tenantID: deployment.tenantID)
-        // The deployment has succeeded even if this query fails.
-        let missing = (try? await call.missingTypes(in: resources, tenantID: tenantID)) ?? []
-        let unguarded = call.access == nil ? resources : []
-        let unused = await Task.detached { [resources] in
-            resources.flatMap { SettingReview.warnings(in: $0.content, of: $0.name) }
-                + unguarded.flatMap { SettingReview.warningsWithoutLogin(in: $0.content, of: $0.name) }
-        }.value
-        let decisions = await DecisionReader.warnings(of: resources)
-        let services = (try? await Self.serviceWarnings(of: deployment, resources, call)) ?? []
-        let mistakes = await call.expressionWarnings(in: written, tenantID: tenantID)
-        let starts = await call.startWarnings(about: deployment.processes.map(\.processID), tenantID: tenantID)
-        let all = [warnings, missing, decisions, unused, services, mistakes, starts]
-        return Self.response(deployment, warnings: all.flatMap { $0 })
+        return (resources, tenantID, retiring)
     }
 
     /// The settings of service nodes and descriptions that have no effect.

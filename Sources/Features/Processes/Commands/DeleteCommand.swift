@@ -9,7 +9,8 @@ struct DeleteCommand: AsyncParsableCommand {
         discussion: """
             A deleted version starts no more instances. If it was the latest, the previous version becomes the latest \
             again, with its start events and timers. A version with running instances cannot be deleted: cancel or \
-            migrate them first. The key of a form, of decision requirements or of a file deletes that version.
+            migrate them first. One that a running caller still needs is refused too. The key of a form, of decision \
+            requirements or of a file deletes that version.
 
             Example:
               thalweg delete 2251799813685249
@@ -19,25 +20,26 @@ struct DeleteCommand: AsyncParsableCommand {
     @Argument(help: "Keys of the process definitions.", transform: KeyArgument.argument)
     var keys: [KeyArgument]
 
+    @OptionGroup var breakage: BreakageOption
     @OptionGroup var common: CommonOptions
 
     func run() async throws {
-        try await self.common.perform { try await $0.deleteDefinitions(self.keys) }
+        try await self.common.perform { try await $0.deleteDefinitions(self.keys, self.breakage) }
     }
 }
 
 extension Session {
-    func deleteDefinitions(_ keys: [KeyArgument]) async throws {
+    func deleteDefinitions(_ keys: [KeyArgument], _ breakage: BreakageOption) async throws {
         try await self.forEach(keys) { key in
+            try BreakageOption.judge(try await self.objections(toDeleting: key) ?? [], accepting: breakage.accepted)
             let request = APIRequest(
                 method: .post,
                 path: "/resources/\(key)/deletion",
                 body: .json(JSONFields().value),
                 subject: "process definition \(key)"
             )
-            for warning in try await self.connection.send(request).member("warnings")?.arrayValue ?? [] {
-                Console.note(TerminalText.sanitized("warning: " + warning.text("message")))
-            }
+            var warnings = ServerWarnings()
+            warnings.print(in: try await self.connection.send(request))
             try self.confirm("resourceKey", key, "deleted", "process definition \(key) deleted")
         }
     }

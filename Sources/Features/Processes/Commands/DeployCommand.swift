@@ -1,6 +1,5 @@
 package import CommandLineClient
 package import CommandParsing
-import FEELChecking
 import JSON
 import JSONSchema
 import ResourceFiles
@@ -11,7 +10,7 @@ package struct DeployCommand: AsyncParsableCommand {
         abstract: "Deploy process models, bundles, decisions, forms, data types and other files.",
         discussion: """
             All files become one deployment: either every file is accepted or none is. A model that is unchanged since \
-            its last deployment keeps its version.
+            its last deployment keeps its version. A deployment that would break running work is refused.
 
             Examples:
               thalweg deploy order.bpmn
@@ -32,6 +31,7 @@ package struct DeployCommand: AsyncParsableCommand {
     var files: [String]
 
     @OptionGroup var strict: StrictOption
+    @OptionGroup var breakage: BreakageOption
     @OptionGroup var common: CommonOptions
 
     package init() {}
@@ -40,20 +40,13 @@ package struct DeployCommand: AsyncParsableCommand {
         try await self.common.perform { session in
             let (form, warnings) = try Self.reviewedForm(of: self.files, tenantID: session.connection.tenant)
             try StrictOption.report(warnings, isStrict: self.strict.isOn)
+            try BreakageOption.judge(try await session.objections(to: form) ?? [], accepting: self.breakage.accepted)
             let answer = try await session.withProgress({ "deploying" }) {
                 try await session.connection.send(.deploy(form))
             }
             try session.show(answer) { Self.lines(answer, width: session.terminal.width) }
-            // Only the server knows the deployed data types. The other warnings were printed before.
-            let printed = warnings.compactMap(\.placed?.text)
-            let texts = (answer.member("warnings")?.arrayValue ?? []).map { $0.text("message") }
-            let broken = texts.filter { $0.hasSuffix("[broken-schedule]") }
-            for text in texts
-            where text.contains(TypeName.warningStart)
-                || text.hasSuffix("]") && !printed.contains(where: text.hasSuffix)
-            {
-                Console.note(TerminalText.sanitized(broken.contains(text) ? "warning: " + text : text))
-            }
+            var fromServer = ServerWarnings(besides: warnings.map(\.text))
+            fromServer.print(in: answer)
             for name in self.files.compactMap({ $0.split(separator: "/").last.map { String($0) } })
             where name.lowercased().hasSuffix(TypeName.fileSuffix) && TypeName(fileName: name) == nil {
                 Console.note(
@@ -67,7 +60,9 @@ package struct DeployCommand: AsyncParsableCommand {
                         + "schedules are set with 'thalweg schedules'."
                 )
             }
-            guard self.strict.isOn, !broken.isEmpty else { return }
+            guard self.strict.isOn, fromServer.printed.contains(where: { $0.hasSuffix("[broken-schedule]") }) else {
+                return
+            }
             throw ClientFailure.refused(
                 "the files are deployed, but --strict allows no warnings; change the schedules that no longer fit"
             )

@@ -78,7 +78,8 @@ struct ProcessesShowCommand: AsyncParsableCommand {
                 )
             }
             var table = Table([
-                .number("VERSION"), .text("TAG"), .key("KEY"), .number("ACTIVE"), .text("NAME").dropped(2),
+                .number("VERSION"), .text("TAG"), .key("KEY"), .number("ACTIVE"), .text("STATE"),
+                .text("NAME").dropped(2),
                 .text("FILE").dropped(1),
             ])
             for item in page.items {
@@ -90,12 +91,17 @@ struct ProcessesShowCommand: AsyncParsableCommand {
                 }
                 table.append([
                     item.digits("version"), item.text("versionTag"), item.text("processDefinitionKey"),
-                    TerminalText.grouped(count), item.text("name"), item.text("resourceName"),
+                    TerminalText.grouped(count), Self.state(of: item), item.text("name"), item.text("resourceName"),
                 ])
             }
             guard !session.isJSON else { return }
             try Console.lines(table.lines(fitting: session.terminal.width))
         }
+    }
+
+    private static func state(of version: JSONValue) -> String {
+        version.text("state") == "DELETED"
+            ? "deleted" : version.digits("version").hasPrefix("-") ? "private" : "deployed"
     }
 
     private static func activeInstances(of definition: String, _ session: Session) async throws -> Int {
@@ -118,10 +124,11 @@ struct ProcessesDeleteCommand: AsyncParsableCommand {
     @Argument(help: "Keys of the versions (see \"thalweg processes show\").", transform: KeyArgument.argument)
     var keys: [KeyArgument]
 
+    @OptionGroup var breakage: BreakageOption
     @OptionGroup var common: CommonOptions
 
     func run() async throws {
-        try await self.common.perform { try await $0.deleteDefinitions(self.keys) }
+        try await self.common.perform { try await $0.deleteDefinitions(self.keys, self.breakage) }
     }
 }
 

@@ -35,6 +35,7 @@ package struct ApplyCommand: AsyncParsableCommand {
 
     @OptionGroup var options: PlanOptions
     @OptionGroup var strict: StrictOption
+    @OptionGroup var breakage: BreakageOption
     @OptionGroup var environment: EnvironmentOptions
     @OptionGroup var common: CommonOptions
 
@@ -69,18 +70,21 @@ package struct ApplyCommand: AsyncParsableCommand {
                 + own.map { FileWarning("warning: \($0)", in: Project.manifestName) }
             try StrictOption.report(warnings, isStrict: strict.isOn)
             try await rehearse(&plan, as: access, session)
+            if !check { try await checkRunningWork(plan, session) }
             if !isApplied { try await describe(&plan, session) }
             // Drift is no error, whatever it would take to repair it.
             if !check { try checkSecrets(of: plan) }
             if !session.isJSON {
                 try Console.lines(plan.ownership.adopted.map { TerminalText.sanitized("adopt \($0)") })
             }
+            var printed = warnings.map(\.text)
             if isApplied {
-                var run = PlanRun(plan)
+                var run = PlanRun(plan, printed: printed)
                 try await run.run()
                 plan = run.plan
+                printed += run.warnings.printed
             }
-            try summarize(plan, of: project, warnings: warnings.map(\.text))
+            try summarize(plan, of: project, warnings: printed)
             if check, plan.hasDifferences { throw ExitCode(ClientFailure.Code.refused.rawValue) }
         }
     }
@@ -104,6 +108,21 @@ package struct ApplyCommand: AsyncParsableCommand {
         note(["you lack permissions to apply this plan:"] + missing.lines)
         guard isApplied else { return }
         throw ClientFailure.refused("Nothing was changed, because you lack permissions. Ask an administrator for them")
+    }
+
+    private func checkRunningWork(_ plan: Plan, _ session: Session) async throws {
+        guard let form = plan.deployment else { return }
+        guard let objections = try await session.objections(to: form) else {
+            return note(isApplied ? [] : ["the server has not checked whether the plan would break running work"])
+        }
+        // Connections are saved before the deployment.
+        let open = objections.filter { objection in
+            let id = ItemID(.connection, objection.text("connection"))
+            guard let setting = plan.contents.settings.first(where: { $0.id == id }) else { return true }
+            let allowed = setting.definition.member("processes")?.arrayValue?.compactMap(\.stringValue) ?? []
+            return !allowed.isEmpty && !allowed.contains(objection.text("processDefinitionId"))
+        }
+        try BreakageOption.judge(open, accepting: breakage.accepted + (options.discardsUnread ? [.lostMessages] : []))
     }
 
     private func checkSecrets(of plan: Plan) throws {

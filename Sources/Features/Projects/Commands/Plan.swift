@@ -53,6 +53,22 @@ struct Plan {
         }
     }
 
+    /// All files and retirements go into one deployment, so that bindings hold, and a renamed process takes over from
+    /// the old one at one moment. Unchanged files keep their versions.
+    var deployment: MultipartForm? {
+        let hasFiles = changes.contains { if case .deploy = $0.work { true } else { false } }
+        guard hasFiles || !retiring.isEmpty else { return nil }
+        let files = contents.resources.map { MultipartForm.File(name: $0.file.name, content: $0.file.content) }
+        // A deployment needs a file, and the ledger is unchanged.
+        var form = form(hasFiles ? files : [ownership.own.form])
+        form.retiring = retiring
+        return form
+    }
+
+    func form(_ files: [MultipartForm.File]) -> MultipartForm {
+        MultipartForm(files: files, tenantID: inventory.tenant.session.connection.tenant)
+    }
+
     init(_ project: Project, _ environment: EnvironmentOptions, _ options: PlanOptions, in tenant: Tenant) async throws
     {
         let contents = try ProjectContents(of: project, environment)

@@ -1,15 +1,19 @@
 import CommandLineClient
 import JSON
 import ProcessEngine
+import ProcessesCommands
 
 /// Carries out a plan. The ledger names everything before it is made, so an interruption leaves nothing that could not
 /// be pruned.
 struct PlanRun {
     private(set) var plan: Plan
+    private(set) var warnings: ServerWarnings
     private var ledger: Ledger
     private let tenant: Tenant
 
-    init(_ plan: Plan) {
+    /// - Parameter printed: the warnings that were printed with the plan.
+    init(_ plan: Plan, printed: [String]) {
+        warnings = ServerWarnings(besides: printed)
         self.plan = plan
         ledger = plan.ownership.own
         tenant = plan.inventory.tenant
@@ -17,13 +21,15 @@ struct PlanRun {
 
     mutating func run() async throws {
         let others = plan.ownership.changedOthers
-        if ledger != plan.ownership.stored || !others.isEmpty { try await send(([ledger] + others).map(\.form)) }
+        if ledger != plan.ownership.stored || !others.isEmpty {
+            try await send(plan.form(([ledger] + others).map(\.form)))
+        }
         var isDeployed = false
         var isReviewed = false
         for place in plan.changes.indices {
             let change = plan.changes[place]
             let isSetting = (change.action == .create || change.action == .update) && change.id.kind != ItemID.file
-            if !isSetting, !exchange(&isDeployed, with: true) { try await deploy() }
+            if !isSetting, !exchange(&isDeployed, with: true), let form = plan.deployment { try await send(form) }
             if change.action == .delete, change.id.kind != SettingKind.schedule.rawValue,
                 !exchange(&isReviewed, with: true)
             {
@@ -38,25 +44,14 @@ struct PlanRun {
                 ledger.marks[setting.id] = [setting.identity]
             }
         }
-        if ledger != plan.ownership.own { try await send([ledger.form]) }
+        if ledger != plan.ownership.own { try await send(plan.form([ledger.form])) }
     }
 
-    private func send(_ files: [MultipartForm.File], retiring: [String] = []) async throws {
-        var form = MultipartForm(files: files, tenantID: tenant.session.connection.tenant)
-        form.retiring = retiring
-        _ = try await tenant.session.withProgress({ "deploying" }) {
-            try await tenant.session.connection.send(.deploy(form))
-        }
-    }
-
-    /// All files and retirements go into one deployment, so that bindings hold, and a renamed process takes over from
-    /// the old one at one moment. Unchanged files keep their versions.
-    private mutating func deploy() async throws {
-        let hasFiles = plan.changes.contains { if case .deploy = $0.work { true } else { false } }
-        let files = plan.contents.resources.map { MultipartForm.File(name: $0.file.name, content: $0.file.content) }
-        // A deployment needs a file, and the ledger is unchanged.
-        if !plan.retiring.isEmpty { return try await send(hasFiles ? files : [ledger.form], retiring: plan.retiring) }
-        if hasFiles { try await send(files) }
+    private mutating func send(_ form: MultipartForm) async throws {
+        let session = tenant.session
+        warnings.print(
+            in: try await session.withProgress({ "deploying" }) { try await session.connection.send(.deploy(form)) }
+        )
     }
 
     /// Instances may have started since the plan was made. By now nothing starts what is to be deleted.
@@ -77,17 +72,15 @@ struct PlanRun {
             case .save(let setting, let current):
                 let secrets = Secrets(of: setting)
                 let answer = try await tenant.save(secrets.filledIn, replacing: current)
-                // The warnings about filters were printed with the plan.
-                let warnings = answer.member("warnings")?.arrayValue?.compactMap(\.stringValue) ?? []
-                change.details += warnings.filter { $0.hasPrefix("The schedule '") || $0.hasPrefix("The trigger '") }
+                warnings.print(in: answer)
                 if answer.member("secret") != nil {
                     change.details.append(
                         "Its deliveries are signed with a random key, since \(secrets.variable("webhook")) is not set."
                     )
                 }
-            case .deleteSetting(let setting): try await tenant.delete(setting)
+            case .deleteSetting(let setting): warnings.print(in: try await tenant.delete(setting))
             case .deleteVersions(let item):
-                for version in item.versions { try await tenant.delete(version) }
+                for version in item.versions { warnings.print(in: try await tenant.delete(version)) }
             }
             if change.action == .delete { ledger.marks[change.id] = nil }
         } catch let failure as ClientFailure where failure.status == 409 && change.deletes {

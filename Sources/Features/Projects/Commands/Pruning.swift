@@ -44,12 +44,11 @@ struct Pruning {
         let handovers = try await handovers(of: leftovers)
         for leftover in leftovers { usage.add(listener: leftover.id, of: handovers[leftover.id]?.orphaned ?? []) }
         let running = try await inventory.tenant.runningDefinitions()
-        let ownKeys = Set(leftovers.flatMap { $0.item?.versions.map(\.key) ?? [] })
-        for key in running {
-            let needs = try await inventory.needs(key, of: ItemID(ItemID.process, ""))
-            let reason = "a running instance may need it"
+        for (key, process) in running {
+            let needs = try await inventory.needs(key, of: process)
+            let isLeftover = leftovers.contains { $0.id == process }
             try await usage.add(
-                .init(reason: reason, needs: needs, isInstance: true, isLeftover: ownKeys.contains(key))
+                .init(reason: "a running instance may need it", needs: needs, isInstance: true, isLeftover: isLeftover)
             )
         }
         for leftover in leftovers where leftover.obstacle != nil {
@@ -64,21 +63,13 @@ struct Pruning {
                 changes.append(Change(keeping: leftover.id, because: reason))
                 continue
             }
-            let isRunning = leftover.item?.versions.contains { running.contains($0.key) } ?? false
+            let isRunning = running.contains { $0.process == leftover.id }
             let reason =
                 lasting[leftover.id] ?? (isRunning ? "it has running instances" : leftover.obstacle)
                 ?? usage.reasons[leftover.id]
             var next = try await change(of: leftover, keptBecause: reason, isLasting: lasting[leftover.id] != nil)
-            if case .retire = next.work, let handover {
-                if isRunning, let obstacle = try await handover.obstacle(in: inventory) {
-                    guard mode == .discardingUnread else {
-                        throw ClientFailure.refused(
-                            "\(obstacle); prune when it has handled them, or add --discard-unread"
-                        )
-                    }
-                    next.warnings.append(obstacle)
-                }
-                if let awaited = usage.started[leftover.id] { next.warnings.append(handover.warning(of: awaited)) }
+            if case .retire = next.work, let handover, let awaited = usage.started[leftover.id] {
+                next.warnings.append(handover.warning(of: awaited))
             }
             changes.append(next)
         }
@@ -87,21 +78,14 @@ struct Pruning {
 
     /// For each process among the leftovers that is not retired yet.
     private func handovers(of leftovers: [Leftover]) async throws -> [ItemID: Handover] {
-        let files = zip(contents.resources, contents.identities).compactMap { resource, ids -> Handover.File? in
-            let processes = ids.filter { $0.kind == ItemID.process }
-            guard let first = processes.first else { return nil }
-            let events = Needs(ofFile: resource.stored.content, first).startedBy
-            return Handover.File(
-                path: resource.path,
-                processes: processes,
-                events: events,
-                deployed: processes.map(inventory.item)
-            )
+        let taken = zip(contents.resources, contents.identities).flatMap { resource, ids -> Set<ItemID> in
+            let new = ids.first { $0.kind == ItemID.process && inventory.item($0)?.isRetired != false }
+            return new.map { Needs(ofFile: resource.stored.content, $0).startedBy } ?? []
         }
         var found: [ItemID: Handover] = [:]
         for leftover in leftovers where leftover.id.kind == ItemID.process {
             guard let item = leftover.item, !item.isRetired else { continue }
-            found[item.id] = Handover(of: item, events: try await needs(of: leftover).startedBy, to: files)
+            found[item.id] = Handover(of: item.id, events: try await needs(of: leftover).startedBy, taken: Set(taken))
         }
         return found
     }

@@ -23,7 +23,7 @@ struct Tenant {
 
     // MARK: Resources
 
-    /// Sorted by id.
+    /// Sorted by id. A private version belongs to its instance, and is left out.
     func deployedItems() async throws -> [DeployedItem] {
         func version(_ row: JSONValue, key: String, of whole: ItemID) -> DeployedItem.Version {
             DeployedItem.Version(
@@ -36,7 +36,7 @@ struct Tenant {
         }
         var versions: [ItemID: [DeployedItem.Version]] = [:]
         for row in try await search("/process-definitions/search", root: APIRequest.standardRoot)
-        where row.text("state") != "DELETED" {
+        where row.text("state") != "DELETED" && row.member("version")?.integerValue ?? 0 > 0 {
             let id = ItemID(ItemID.process, row.text("processDefinitionId"))
             versions[id, default: []].append(version(row, key: "processDefinitionKey", of: id))
         }
@@ -80,26 +80,31 @@ struct Tenant {
     }
 
     /// It may be gone already, with another decision of its file.
-    func delete(_ version: DeployedItem.Version) async throws {
+    func delete(_ version: DeployedItem.Version) async throws -> JSONValue {
         let subject = version.whole.description
         let request = APIRequest(.post, "resources", version.key, "deletion", body: JSONFields(), about: subject)
         do {
-            try await session.connection.send(request)
-        } catch let failure as ClientFailure where failure.status == 404 {}
+            return try await session.connection.send(request)
+        } catch let failure as ClientFailure where failure.status == 404 {
+            return .null
+        }
     }
 
-    /// The keys of the process definitions that have running instances.
-    func runningDefinitions() async throws -> [String] {
-        var keys: [String] = []
+    /// The process definitions that have running instances, private ones included.
+    func runningDefinitions() async throws -> [(key: String, process: ItemID)] {
+        var found: [String: ItemID] = [:]
         while true {
+            let keys = found.keys.sorted()
             var search = SearchRequest(collection: "/process-instances", subject: "the running instances")
             search.filter["tenantId"] = .string(id)
             search.filter["endDate"] = JSONValue(members: ["$exists": .bool(false)])
             let known = JSONValue(members: ["$notIn": .array(keys.map { .string($0) })])
             search.filter["processDefinitionKey"] = keys.isEmpty ? nil : known
             let items = try SearchPage(try await session.connection.send(search.page(limit: 1_000))).items
-            guard !items.isEmpty else { return keys }
-            keys += Set(items.map { $0.text("processDefinitionKey") }).sorted()
+            guard !items.isEmpty else { return found.sorted { $0.key < $1.key }.map { ($0.key, $0.value) } }
+            for item in items {
+                found[item.text("processDefinitionKey")] = ItemID(ItemID.process, item.text("processDefinitionId"))
+            }
         }
     }
 
@@ -133,7 +138,7 @@ struct Tenant {
         return try await send(current == nil ? .post : .put, setting, body.value)
     }
 
-    func delete(_ setting: Setting) async throws { _ = try await send(.delete, setting, nil) }
+    func delete(_ setting: Setting) async throws -> JSONValue { try await send(.delete, setting, nil) }
 
     /// Has the server check a connection or a subscription, without saving it.
     ///

@@ -1,4 +1,4 @@
-import BPMNModel
+package import BPMNModel
 import Identifiers
 import Records
 
@@ -29,30 +29,18 @@ extension Deployments {
         return names.filter { !$0.key.text.hasSameBytes(as: $0.value) }
     }
 
-    /// Pairs retired processes with new ones, the most alike first.
     private func successions(from retired: [RetiredDefinitionRecord], to newcomers: [ProcessModel]) throws
         -> [(predecessor: DefinitionRecord, successor: String)]
     {
         guard !retired.isEmpty, !newcomers.isEmpty else { return [] }
-        let profiles = newcomers.map { MessageProfile($0) }
-        var candidates: [(likeness: (Int, Int), predecessor: DefinitionRecord, successor: String)] = []
-        for version in retired {
-            guard let latest = try state.latestDefinition(processID: version.processID, tenantID: version.tenantID),
-                latest.key == version.id
-            else { continue }
-            let old = MessageProfile(try process(latest.key).model)
-            for (model, profile) in zip(newcomers, profiles) {
-                if let likeness = old.likeness(to: profile) { candidates.append((likeness, latest, model.id)) }
+        let latest = try retired.compactMap { version in
+            try state.latestDefinition(processID: version.processID, tenantID: version.tenantID).flatMap {
+                $0.key == version.id ? $0 : nil
             }
         }
-        var pairs: [(predecessor: DefinitionRecord, successor: String)] = []
-        for next in candidates.sorted(by: { $0.likeness > $1.likeness }) {
-            let isPaired = pairs.contains {
-                $0.predecessor.key == next.predecessor.key || $0.successor.hasSameBytes(as: next.successor)
-            }
-            if !isPaired { pairs.append((next.predecessor, next.successor)) }
+        return Succession.pairs(from: try latest.map { try process($0.key).model }, to: newcomers).map {
+            (latest[$0.predecessor], newcomers[$0.successor].id)
         }
-        return pairs
     }
 
     /// A process that comes back has its former recipient, unless a successor still uses that.
@@ -71,6 +59,28 @@ extension Deployments {
         }
         let isFree = users.isEmpty && !taken.contains { $0.hasSameBytes(as: name) }
         return isFree ? name : "\(processID)#\(last.version + 1)"
+    }
+}
+
+package enum Succession {
+    /// Pairs retired processes with new ones by their positions, the most alike first.
+    package static func pairs(from retired: [ProcessModel], to newcomers: [ProcessModel]) -> [(
+        predecessor: Int, successor: Int
+    )] {
+        let profiles = newcomers.map { MessageProfile($0) }
+        var candidates: [(likeness: (Int, Int), predecessor: Int, successor: Int)] = []
+        for (predecessor, model) in retired.enumerated() {
+            let old = MessageProfile(model)
+            for (successor, profile) in profiles.enumerated() {
+                if let likeness = old.likeness(to: profile) { candidates.append((likeness, predecessor, successor)) }
+            }
+        }
+        var pairs: [(predecessor: Int, successor: Int)] = []
+        for next in candidates.sorted(by: { $0.likeness > $1.likeness })
+        where !pairs.contains(where: { $0.predecessor == next.predecessor || $0.successor == next.successor }) {
+            pairs.append((next.predecessor, next.successor))
+        }
+        return pairs
     }
 }
 

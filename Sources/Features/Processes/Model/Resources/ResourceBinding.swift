@@ -1,4 +1,4 @@
-import BPMNModel
+package import BPMNModel
 import Identifiers
 import JSON
 import Records
@@ -67,7 +67,7 @@ extension LinkedResource {
 
 extension Element {
     /// All resources that it uses, other than processes.
-    var resourceLinks: [(kind: ResourceKind?, link: ResourceLink)] {
+    package var resourceLinks: [(kind: ResourceKind?, link: ResourceLink)] {
         var found: [(kind: ResourceKind?, link: ResourceLink)] = []
         for case .links(let links) in job?.settings.map(\.form) ?? [] {
             for linked in links { found.append((nil, linked.link)) }

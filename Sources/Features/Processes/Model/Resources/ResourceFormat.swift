@@ -118,7 +118,7 @@ extension DeploymentResource {
     }
 
     /// Whether it has processes.
-    var isModel: Bool { Self.modelExtensions.contains(fileExtension) || BundleFile.isNamed(name) }
+    package var isModel: Bool { Self.modelExtensions.contains(fileExtension) || BundleFile.isNamed(name) }
 
     /// Whether it is an RPA script: a JSON object that states its own id.
     package var isScript: Bool { fileExtension == "rpa" }
