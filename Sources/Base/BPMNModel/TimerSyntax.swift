@@ -12,9 +12,9 @@ package struct TimerInterval: Hashable, Sendable {
     package var isPositive: Bool { months >= 0 && milliseconds >= 0 && (months > 0 || milliseconds > 0) }
 
     /// Parses `[±]P[nY][nM][nD][T[nH][nM][n[.n]S]]` with at least one part, or `[±]PnW`. Each number may have a sign
-    /// of its own, as in `PT-1H-30M`. Nil for anything else, and beyond 64 bits.
+    /// of its own, as in `PT-1H-30M`. Letters may be in lower case. Nil for anything else, and beyond 64 bits.
     package init?(_ text: String) {
-        var rest = text.utf8[...]
+        var rest = Substring(text.uppercased()).utf8
         let isNegative = TimerInterval.sign(&rest)
         guard rest.popFirst() == UInt8(ascii: "P"), !rest.isEmpty else { return nil }
         var months: Int64 = 0

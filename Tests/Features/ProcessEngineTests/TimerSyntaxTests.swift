@@ -12,6 +12,7 @@ import Testing
         ("P0D", 0, 0), ("PT36H", 0, 129_600_000), ("PT-1H", 0, -3_600_000), ("PT-1H-30M", 0, -5_400_000),
         ("PT-0.5S", 0, -500), ("P-1D", 0, -86_400_000), ("P-1Y2M", -10, 0), ("-PT-6H+3M", 0, 21_420_000),
         ("+PT1H", 0, 3_600_000), ("P-2W", 0, -1_209_600_000), ("PT1,5S", 0, 1_500), ("PT1H-1S", 0, 3_599_000),
+        ("PT30s", 0, 30_000), ("p1mt1m", 1, 60_000),
     ]
 
     @Test(arguments: intervals) func `intervals are read`(text: String, months: Int64, milliseconds: Int64) {
@@ -21,7 +22,7 @@ import Testing
     @Test(arguments: [
         "", "P", "-P", "PT", "P1DT", "1D", "P1", "PD", "P1D1Y", "PT1S1M", "PT1.5M", "PT1.S", "PT.5S", "P1W2D", "P1DW",
         "PT-H", "P5S", "PTS5", "P-", "PT--1H", "PT-S", "PT-.5S", "--P1D", "P-768614336404564650Y-8M", "P1D ", " P1D",
-        "p1d", "PT1H1H", "P999999999999999999Y", "P9999999999999999999D", "P1\u{0661}D",
+        "PT1H1H", "P999999999999999999Y", "P9999999999999999999D", "P1\u{0661}D",
     ])
     func `what is no interval is refused`(text: String) {
         #expect(TimerInterval(text) == nil)
