@@ -455,3 +455,14 @@ class DirectoryTests(Outsiders, unittest.TestCase):
         self.assertEqual(logged_in(ADMIN.url, "my-Secret1", "").send("GET", ME)[0], 401)
         self.assertNotIn("my-Secret1", THALWEG.log())
         self.assertIn("2 entries match", ADMIN.send("GET", f"{OWN}/people/twin")[1]["detail"])
+
+
+class Assignment(unittest.TestCase):
+    def test_a_user_of_another_tenant_gets_no_task(self):
+        ADMIN.call("POST", "/v2/users", {"username": "outsider", "password": "a long password"})
+        path = f"/v2/user-tasks/{Ownership().task()['userTaskKey']}/assignment"
+        status, problem = ADMIN.send("POST", path, {"assignee": "outsider"})
+        self.assertEqual((status, "not in the task's tenant" in problem["detail"]), (400, True))
+        ADMIN.call("PUT", "/v2/tenants/%3Cdefault%3E/users/outsider")
+        for name in ["outsider", "somebody who has never logged in"]:
+            ADMIN.call("POST", path, {"assignee": name})

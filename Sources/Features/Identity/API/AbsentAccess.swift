@@ -9,6 +9,14 @@ extension Gatekeeper {
         Principal(.password(username: name, hash: []), registry, hasTenants: self.settings.hasTenants).access
     }
 
+    /// Only a local user's tenants are certain without a login.
+    package func isOutsider(_ userName: String, to tenantID: String) async -> Bool {
+        guard self.hasTenants, let registry = await self.identities.inForce(isStrict: true),
+            registry[EntityID(.user, userName)] != nil, registry.contacts(named: userName).count == 1
+        else { return false }
+        return !self.access(ofUser: userName, in: registry).belongs(to: tenantID)
+    }
+
     /// The directory is asked. An identity provider cannot be, so the groups of the person's latest request count.
     ///
     /// - Parameter saved: from an earlier request of theirs.

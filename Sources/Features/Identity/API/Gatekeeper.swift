@@ -45,7 +45,7 @@ package final class Gatekeeper: Gate {
     let people: People
     let log: LoginLog
     private let audit: AuditWriter
-    private let identities: any IdentityGateway
+    let identities: any IdentityGateway
     /// Principals derived from one registry.
     private let principals = Mutex<(registry: IdentityRegistry, byName: [String: Principal])>((.empty, [:]))
     private let tenantRates = RateLimiter()

@@ -119,17 +119,8 @@ enum TaskNoteRoutes {
     /// People who have never logged in, and all on a server without login, are known only by their tasks.
     private static func isKnown(_ name: String, beside task: ViewRow, _ call: Call) async throws -> Bool {
         let view = View.userTask
-        if call.access != nil {
-            let registry = try await call.identityRegistry()
-            let contacts = registry.contacts(named: name)
-            let user = EntityID(.user, name)
-            // Only a local user's tenants are certain without a login.
-            if call.backend.gate?.hasTenants == true, contacts.count == 1, registry[user] != nil {
-                let access = registry.access(of: [user], subject: name, hasTenants: true)
-                return access.belongs(to: task.text("tenantId", of: view))
-            }
-            if !contacts.isEmpty { return true }
-        }
+        if await call.backend.gate?.isOutsider(name, to: task.text("tenantId", of: view)) == true { return false }
+        if call.access != nil, try await !call.identityRegistry().contacts(named: name).isEmpty { return true }
         let names = SearchFilter.any([
             .all([view.equals("assignee", .text(name)), view.equals("state", .text("COMPLETED"))]),
             .element(field: view.position("candidateUsers"), values: [.text(name)]),

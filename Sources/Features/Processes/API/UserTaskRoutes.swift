@@ -89,9 +89,18 @@ enum UserTaskRoutes {
     private static func assign(_ call: Call) async throws -> Response {
         let key = try call.key("userTaskKey")
         let body = try call.object()
+        let assignee = try body.requiredString("assignee")
+        if let gate = call.backend.gate, gate.hasTenants, assignee != call.access?.userName,
+            let task = try? await call.existingRow(.userTask, key),
+            await gate.isOutsider(assignee, to: task.text("tenantId", of: .userTask))
+        {
+            throw Problem.invalid(
+                "\(Problem.quoted(assignee)) is not in the task's tenant, and would never see it. Choose a member"
+            )
+        }
         let command = Command.assignUserTask(
             key,
-            assignee: try body.requiredString("assignee"),
+            assignee: assignee,
             allowOverride: try body.bool("allowOverride") ?? true,
             action: try body.string("action")
         )

@@ -15,6 +15,9 @@ package protocol Gate: AnyObject, Sendable {
     /// What somebody may do now who had these permissions at an earlier request; nil if that cannot be confirmed.
     func presentAccess(of saved: Access) async -> Access?
 
+    /// Whether the name is certainly that of a user who cannot see this tenant.
+    func isOutsider(_ userName: String, to tenantID: String) async -> Bool
+
     /// Called once for each route, when the server starts.
     func auditor(for route: Route) -> Auditor
 
