@@ -188,6 +188,17 @@ class WebhookTests(ConnectorCase):
         self.assertEqual(self.response.status, 200, self.text)
         self.assertEqual(str(json.loads(self.text)["processInstanceKey"]), self.instance)
 
+    def test_a_message_outlasts_the_suspension_of_its_instance(self):
+        for name, settings in [("paused", {"messageTtl": "PT0S"}), ("paused-now", {"synchronousResponse": "true"})]:
+            self.deploy_waiting(name, name, settings)
+            self.advance(self.start_waiting(name, "a"))
+            self.await_subscriptions(name, 1)
+            self.thalweg.cli("suspend", "--process", name, "--keep-signals", "--yes")
+            self.assertEqual(self.call(name, b'{"id": "a"}'), 200, self.text)
+            self.assertEqual([row["state"] for row in self.instances(name)], ["SUSPENDED"])
+            self.thalweg.cli("resume", "--process", name, "--yes")
+            wait_for("the end", lambda name=name: self.instances(name)[0]["state"] == "COMPLETED")
+
     def test_large_bodies_and_uploads(self):
         self.deploy("large", {"resultVariable": "", "resultExpression": "={body: request.body, files: documents}"})
         body = {"rows": [{"id": number, "text": "a" * 600} for number in range(5_000)]}

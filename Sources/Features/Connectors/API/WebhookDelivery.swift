@@ -1,3 +1,4 @@
+import BPMNModel
 import ConnectorKit
 import Connectors
 import FEEL
@@ -215,7 +216,10 @@ struct WebhookDelivery {
     {
         var failed = failures?.text
         if failed != nil, await call.backend.status.clusterStatus().featureLevel < 6 { failed = nil }
-        if webhook.isSynchronous {
+        // A suspended instance takes buffered messages when it is resumed, and the sender will not repeat this one.
+        let suspended = try await call.suspendedRecipient(of: name, correlationKey: correlationKey, tenantID: tenantID)
+        let lifetime = max(webhook.timeToLive ?? 0, suspended == nil ? 0 : DurationText.longest)
+        if webhook.isSynchronous, suspended == nil {
             var command = Command.CorrelateMessage(
                 name: name,
                 correlationKey: correlationKey,
@@ -231,7 +235,7 @@ struct WebhookDelivery {
         var command = Command.PublishMessage(
             name: name,
             correlationKey: correlationKey,
-            timeToLiveMilliseconds: webhook.timeToLive ?? 0,
+            timeToLiveMilliseconds: lifetime,
             messageID: try Self.text(of: "messageIdExpression", expressions, in: scope),
             variables: variables,
             tenantID: tenantID
@@ -241,7 +245,8 @@ struct WebhookDelivery {
             guard case .made(let key, _) = try await call.submitFurther(Command(command, by: requester)) else {
                 throw Call.unexpectedAnswer(Command.PublishMessage.name)
             }
-            return correlation(["messageKey": key])
+            guard webhook.isSynchronous, let suspended else { return correlation(["messageKey": key]) }
+            return correlation(["processInstanceKey": suspended, "messageKey": key])
         } catch let problem as Problem where problem.title == Rejection.Code.alreadyExists.name {
             // The sender has repeated a request that was delivered.
             return .object(JSONObject())

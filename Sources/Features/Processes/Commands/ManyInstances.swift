@@ -46,7 +46,7 @@ struct ManyInstancesOptions: ParsableArguments {
 
 /// What a command does to many instances.
 struct ManyInstancesChange {
-    /// Below `/process-instances`.
+    /// Below `/process-instances`, with its query.
     var path: String
     /// The plural noun, as in "412 process instances". The singular drops its last letter.
     var noun = "process instances"
@@ -80,7 +80,7 @@ extension Session {
             )
         }
         let forecast = try await self.withProgress({ "counting \(change.noun)" }) {
-            try await self.connection.send(request("?dryRun=true"))
+            try await self.connection.send(request((change.path.contains("?") ? "&" : "?") + "dryRun=true"))
         }
         if isDryRun { return try self.show(forecast) { BatchText.forecast(forecast, change) } }
         guard forecast.member("operationsTotalCount")?.integerValue != 0 else {

@@ -12,11 +12,14 @@ struct SuspendCommand: AsyncParsableCommand {
             Examples:
               thalweg suspend 2251799813685252 2251799813685260
               thalweg suspend 2251799813685252 --include-called --keep-signals
+              thalweg suspend --process order
             """
     )
 
     @Argument(help: "Keys of the process instances.", transform: KeyArgument.argument)
-    var keys: [KeyArgument]
+    var keys: [KeyArgument] = []
+
+    @OptionGroup var many: ManyInstancesOptions
 
     @Flag(help: "Also suspend the instances they have called. These resume with their caller.")
     var includeCalled = false
@@ -26,9 +29,14 @@ struct SuspendCommand: AsyncParsableCommand {
 
     @OptionGroup var common: CommonOptions
 
+    func validate() throws { try self.many.check(self.keys, needsActive: true) }
+
     func run() async throws {
         let operation = "suspension?includeCalled=\(self.includeCalled)&keepSignals=\(self.keepSignals)"
         try await self.common.perform { session in
+            if self.many.isUsed {
+                return try await session.change(self.many, ManyInstancesChange(path: operation, result: "suspended"))
+            }
             try await session.forEach(self.keys) { key in
                 try await session.connection.send(.suspension(key.text, operation))
                 try session.confirm("processInstanceKey", key, "suspended", "process instance \(key) suspended")
@@ -42,18 +50,26 @@ struct ResumeCommand: AsyncParsableCommand {
         commandName: "resume",
         abstract: "Resume suspended process instances.",
         discussion: """
-            Example:
+            Examples:
               thalweg resume 2251799813685252
+              thalweg resume --process order
             """
     )
 
     @Argument(help: "Keys of the process instances.", transform: KeyArgument.argument)
-    var keys: [KeyArgument]
+    var keys: [KeyArgument] = []
+
+    @OptionGroup var many: ManyInstancesOptions
 
     @OptionGroup var common: CommonOptions
 
+    func validate() throws { try self.many.check(self.keys) }
+
     func run() async throws {
         try await self.common.perform { session in
+            if self.many.isUsed {
+                return try await session.change(self.many, ManyInstancesChange(path: "resumption", result: "resumed"))
+            }
             try await session.forEach(self.keys) { key in
                 try await session.connection.send(.suspension(key.text, "resumption"))
                 try session.confirm("processInstanceKey", key, "resumed", "process instance \(key) resumed")
