@@ -26,7 +26,7 @@ enum ChangeRoutes {
             .POST,
             "/thalweg/v1/process-instances/{processInstanceKey}/changes",
             "Change the model of one running instance",
-            needs: .oneOf([.modifyInstance]),
+            needs: .oneOf([.modifyInstance, .deploy]),
             audit: .processInstance.action("MIGRATE"),
             takes: [
                 "reason?": .text, "model?": .text, "targetProcessDefinitionKey?": .key, "edits?": [editShape],

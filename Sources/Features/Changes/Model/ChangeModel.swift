@@ -57,7 +57,7 @@ package struct ChangeModel: CommandKind, FieldCoded {
 
     /// A model of one's own can run whatever a deployed one can, so it takes the same permission.
     package func authorize(_ access: Access, in state: any GroupState) throws {
-        try Command.modifyInstance(key, .init()).content.authorize(access, in: state)
+        try access.requireChange(of: key, state)
         guard let definitionKey else { return try access.require(.deploy) }
         try Command.migrateInstance(key, to: definitionKey, []).content.authorize(access, in: state)
     }

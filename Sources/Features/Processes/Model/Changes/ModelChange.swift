@@ -122,7 +122,7 @@ package struct ModelChange {
             let processID = instance.process.definition.processID
             open += try execution.placements.activeElements(of: key).records
             guard file.model(processID) != nil else { continue }
-            try execution.transaction.access?.require(.modifyInstance, on: processID)
+            try execution.transaction.access?.requireChange(of: key, execution.state)
             let process = try execution.modelChanges.addPrivateVersion(from: file, for: instance)
             let change = try execution.changeChecks.checkChange(of: key, to: process, options: options)
             try execution.authorization.authorize(change, options, isAdHoc: true)

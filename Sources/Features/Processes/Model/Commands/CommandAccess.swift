@@ -3,6 +3,17 @@ import Records
 // The permissions that the engine's commands require, in one place so that they can be reviewed.
 // docs/reference/permissions.md has the same as a table.
 
+extension Access {
+    /// For a change of an instance's model. Whoever may deploy and migrate can give it any model anyway.
+    package func requireChange(of instance: Key, _ state: any GroupState) throws {
+        do {
+            try require(.modifyInstance, instance: instance, state)
+        } catch is Rejection where allows(.deploy) {
+            try require(.updateInstance, instance: instance, state)
+        }
+    }
+}
+
 // MARK: Deployments and starts
 
 extension Command.Deploy {

@@ -165,7 +165,8 @@ function actions(console, { instance, drawn }) {
             drawn.model &&
             allows('UPDATE') &&
             button(t('change.migrate'), () => askToMigrate(console, instance, drawn.model)),
-        allows('MODIFY') && button(t('edit.title'), () => console.go(linkTo('change', instance.processInstanceKey))),
+        (allows('MODIFY') || (allows('UPDATE') && may(console, 'RESOURCE CREATE'))) &&
+            button(t('edit.title'), () => console.go(linkTo('change', instance.processInstanceKey))),
         isRoot &&
             allows('CANCEL') &&
             formButton(console, cancellation(instance)),
