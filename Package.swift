@@ -454,7 +454,7 @@ let targets: [Target] = [
     .library(
         "Features/Alarms/Health",
         .cold,
-        uses: ["Alarms", "Gateway", "Identifiers", "JSON", "RaftCore", "Records", "StateMachine"]
+        uses: ["Alarms", "Gateway", "Identifiers", "JSON", "RaftCore", "Records", "StateMachine", "Suggestions"]
     ),
     .library(
         "Features/Alarms/Model",
@@ -562,9 +562,9 @@ let targets: [Target] = [
         named: "ClusterAdminCommands",
         .cold,
         uses: [
-            "ClusterCertificates", "CommandLineClient", "CommandParsing", "Gateway", "HTTPAPI", "JSON", "Logs", "Node",
-            "ProcessKit", "RestartCommands", "SelfRestart", "SettingLayers", "StateMachine", "StateStore",
-            "StorageFiles",
+            "Authentication", "ClusterCertificates", "CommandLineClient", "CommandParsing", "Gateway", "Health",
+            "HTTPAPI", "JSON", "Logs", "Node", "ProcessKit", "RestartCommands", "SelfRestart", "SettingLayers",
+            "StateMachine", "StateStore", "StorageFiles",
         ]
     ),
     .clang("Features/ClusterAdmin/Console", named: "CClusterAdminConsole", exclude: ["assets"]),

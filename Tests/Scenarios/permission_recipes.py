@@ -142,7 +142,7 @@ def alarm(site, _):
 
 @recipe("/alarms/unsilence")
 def silence(site, _):
-    name = site.fresh()
+    name = f"process:{site.fresh()}"
     site.post(f"{OWN}/alarms/silence", match=name, seconds=3600)
     return Sample(body={"match": name})
 

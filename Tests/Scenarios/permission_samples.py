@@ -46,6 +46,7 @@ VALUES = {
     "rules": ["IF false THEN MIGRATE TO instant"],
     "nodeId": 99,
     "frames": "AAAA",
+    "match": "process:nothing",
 }
 # By the end of the operation's name. An empty body stops an operation that would change the cluster.
 BODIES = {
@@ -65,7 +66,7 @@ BODIES = {
     "/connections/{name}/check": {"type": "plain"},
     "/services/selection": {"service": "restaurant"},
     "/v1/settings": {"unset": ["console-name"]},
-    "/alarm-channels/{name}": {"set": {"type": "syslog", "match": ["nothing"]}},
+    "/alarm-channels/{name}": {"set": {"type": "syslog", "match": ["process:nothing"]}},
     "/v1/settings/check": {"unset": ["console-name"]},
     "/v2/authorizations": GRANT,
     "/authorizations/{authorizationKey}": GRANT,

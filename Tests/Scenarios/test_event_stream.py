@@ -424,7 +424,7 @@ class Durability(unittest.TestCase):
         self.command("backup", "--url", api.url)
         for _ in range(3):
             finish(api, "kept")
-        api.call("POST", "/thalweg/v1/alarms/silence", {"match": "lost*", "seconds": 600})
+        api.call("POST", "/thalweg/v1/alarms/silence", {"match": "process:lost", "seconds": 600})
         lost = latest(api)
         self.server.stop()
 
@@ -435,7 +435,7 @@ class Durability(unittest.TestCase):
         self.assertEqual(read(api, lost, types=types)[0], [])
         # The new log is first shorter, and then longer, than the one that was lost.
         restored = latest(api)
-        api.call("POST", "/thalweg/v1/alarms/silence", {"match": "new*", "seconds": 600})
+        api.call("POST", "/thalweg/v1/alarms/silence", {"match": "process:new", "seconds": 600})
         for count in (1, 6):
             for _ in range(count):
                 finish(api, "kept")

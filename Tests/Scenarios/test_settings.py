@@ -150,6 +150,7 @@ class SingleServer(unittest.TestCase):
             ("third", {"remove": True}, 404, "no channel"),
             ("second", {"set": {"url": receiver.url}}, 400, "give the password again"),
             ("second", {"set": {"name": "first"}}, 400, "renamed"),
+            ("second", {"set": {"match": ["runs-failed"]}}, 400, "Did you mean 'run-failed'?"),
             ("second", {"set": {"colour": "red"}}, 400, "unknown"),
             ("second", {"set": {}, "remove": True}, 400, "either"),
             ("second", {"set": hook, "site": "east"}, 409, "of its own"),
@@ -158,6 +159,9 @@ class SingleServer(unittest.TestCase):
                 found, problem = edit(name, **body)
                 self.assertEqual(found, status)
                 self.assertIn(reason, problem["detail"])
+        site.write_channel(**hook, match=["node-dwon"])
+        self.assertIn("'node-down'", site.refusal("set", "alarms", site.root / "alarms.json"))
+        self.assertIn("'node-down'", site.cli("alarms", "silence", "node-dwon", "--for", "1h", check=False).stderr)
         self.assertEqual(edit("first", remove=True)[1]["alarmChannels"], [second])
 
         site.cli("alarms", "test", "second")

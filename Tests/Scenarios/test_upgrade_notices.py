@@ -7,6 +7,7 @@ import subprocess
 import unittest
 
 from harness import Thalweg, binary_under_test, past_release, temporary_folder
+from subscribers import Receiver
 
 NIGHTLY = """name: nightly
 strict: true
@@ -36,6 +37,7 @@ CONNECTIONS = {
     "file": ("sqlite", {"path": "erp.db"}),
 }
 EXPECTED = [
+    ("alarm-pattern", "pager", ["runs-failed"]),
     ("argument-null", "drawn", ["find"]),
     ("bundle-strict", "lenient", []),
     ("connection-dsn", "source", []),
@@ -90,6 +92,9 @@ class UpgradeNoticeTests(unittest.TestCase):
         api.deploy({"zoned.bundle.yaml": ZONED})
         for name, (kind, settings) in CONNECTIONS.items():
             api.call("PUT", f"/thalweg/v1/connections/{name}", {"type": kind, "settings": settings})
+        self.receiver = Receiver(self.addCleanup)
+        pager = {"name": "pager", "type": "slack", "url": self.receiver.url, "match": ["held", "runs-failed"]}
+        api.call("PATCH", "/thalweg/v1/settings", {"set": [{"name": "alarms", "value": json.dumps({"channels": [pager]})}]})
         self.thalweg.binary = binary_under_test()
 
     def test_the_check_lists_them_from_the_folder(self):
@@ -110,6 +115,8 @@ class UpgradeNoticeTests(unittest.TestCase):
         self.assertEqual(summary(json.loads(result.stdout)), EXPECTED)
         self.assertRegex(result.stderr, r"(?s)What may change.*- nightly: export.*restarting node 1")
         self.check_zones_after_the_upgrade()
+        self.assertRegex(self.thalweg.cli("alarms", "test", "pager", check=False).stderr, "was delivered.*'run-failed'")
+        self.assertTrue(self.receiver.requests)
 
     def check_zones_after_the_upgrade(self):
         """A stored connection keeps UTC, whichever way it is saved again."""

@@ -184,6 +184,12 @@ enum AlarmRoutes {
             endsAt: start.later(by: seconds * 1_000),
             comment: try body.string("comment") ?? ""
         )
+        // A listed alarm proves its pattern, also one that a process or a later release has named.
+        if let objection = AlarmPattern.objection(to: silence.pattern),
+            try !call.health().board.registry.alarms.contains(where: { $0.finding.matches(silence.pattern) })
+        {
+            throw Problem.invalid(objection)
+        }
         try await make(.silence(silence), call)
         return response(document(silence))
     }

@@ -65,6 +65,10 @@ final class HealthRunner: Sendable {
 
     private static func loadNotifier(_ base: NodeContext) throws -> Notifier {
         let settings = try base.configuration.options[AlarmOptions.self]?.settings() ?? AlarmSettings()
+        // Not an error: the settings may be from a release that accepted it.
+        for objection in settings.policy.routes.compactMap(\.objection) {
+            base.logger.warning("a channel may miss alarms", metadata: ["error": "\(objection)"])
+        }
         return Notifier(settings, clusterID: base.folder.identity.clusterID, node: base.node)
     }
 

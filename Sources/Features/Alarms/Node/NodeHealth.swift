@@ -79,6 +79,8 @@ struct NodeHealth: HealthGateway {
             return .answered(.rejected(Rejection(.notFound, reason)))
         }
         let error = await runner.send(.test(channel: channel, node: picture.observer, at: board.now))
-        return error.map { .impossible(reason: "the notification was not delivered: \($0)") } ?? .done
+        if let error { return .impossible(reason: "the notification was not delivered: \(error)") }
+        guard let objection = runner.routes.first(where: { $0.channel == channel })?.objection else { return .done }
+        return .impossible(reason: "the notification was delivered, but the channel may miss alarms. \(objection)")
     }
 }

@@ -75,7 +75,10 @@ struct UpgradeCheckCommand: ParsableCommand {
             }
         }
         var report = try product.importReport(data) ?? UpgradeReport(survey(), schema.catalogue)
-        if let options = Protections.lastOptions(in: data) { notices.addServer(options: options) }
+        if let options = Protections.lastOptions(in: data) {
+            notices.addServer(options: options)
+            notices.addChannels(in: data, options: options)
+        }
         if report.writtenBy != product.version { report.notices = notices }
         report.version = product.version
         report.supportedLevel = schema.catalogue.featureLevel.rawValue

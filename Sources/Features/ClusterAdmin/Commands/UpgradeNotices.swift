@@ -46,7 +46,12 @@ struct UpgradeNotices {
                 )
             }
         }
-        do { addServer(options: try await Self.settings(on: connection)) } catch {
+        do {
+            let request = APIRequest(.get, "settings", root: APIRequest.ownRoot, about: "settings")
+            let list = try await connection.send(request)
+            addServer(options: Self.options(in: list))
+            add(channels: list.member("alarmChannels")?.arrayValue ?? [])
+        } catch {
             problems.append("The settings could not be read: \((error as? ClientFailure)?.message ?? "\(error)")")
         }
     }
@@ -57,9 +62,23 @@ struct UpgradeNotices {
         }
     }
 
+    mutating func addChannels(in data: String, options: [String: [String]]) {
+        let (channels, isComplete) = ChannelPatterns.channels(in: data, options: options)
+        add(channels: channels)
+        if !isComplete { problems.append("Not every alarm channel could be read. Run this as the server's user.") }
+    }
+
+    private mutating func add(channels: [JSONValue]) {
+        for channel in channels {
+            let (change, name) = (ChannelPatterns.change, channel.text("name"))
+            let places = ChannelPatterns.refused(in: channel)
+            guard !places.isEmpty else { continue }
+            notices.append(Notice(change: change, kind: "channel", tenantID: "<default>", name: name, places: places))
+        }
+    }
+
     /// The values that the nodes have in force. The API does not show options that cannot be settings.
-    private static func settings(on connection: ServerConnection) async throws -> [String: [String]] {
-        let list = try await connection.send(APIRequest(.get, "settings", root: APIRequest.ownRoot, about: "settings"))
+    private static func options(in list: JSONValue) -> [String: [String]] {
         var options: [String: [String]] = [:]
         for item in list.member("items")?.arrayValue ?? [] {
             options[item.text("name")] = item.member("nodes")?.arrayValue?.compactMap {

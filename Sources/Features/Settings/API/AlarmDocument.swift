@@ -1,6 +1,7 @@
 import Authentication
 import Channels
 import HTTPAPI
+import Health
 import JSON
 import SettingLayers
 
@@ -46,6 +47,10 @@ struct AlarmDocument {
                 }
                 if let site = entry.site { shown.set("site", .string(site)) }
                 if let host = host(of: channel) { shown.set("host", .string(host)) }
+                let patterns = channel["match"]?.arrayValue?.compactMap(\.stringValue) ?? []
+                if let objection = patterns.lazy.compactMap(AlarmPattern.objection).first {
+                    shown.set("problem", .string(objection))
+                }
                 return .object(shown)
             }
         }
@@ -99,6 +104,18 @@ struct AlarmDocument {
             _ = try AlarmSettings(parsing: Array(text.utf8))
         } catch {
             throw Problem.invalid("\(error)".replacing("channel \(place + 1)", with: "the channel"))
+        }
+        try Self.checkPatterns(in: text, of: name)
+    }
+
+    /// A node opens stored settings without this check, so that those of earlier releases stay in force.
+    ///
+    /// - Parameter channel: the only one to check, so that another's mistake does not block its change.
+    static func checkPatterns(in text: String, of channel: String? = nil) throws {
+        // The nodes report other mistakes when they try the setting.
+        let routes = (try? AlarmSettings(parsing: Array(text.utf8)))?.policy.routes ?? []
+        for route in routes where route.channel == channel ?? route.channel {
+            if let objection = route.objection { throw Problem.invalid(objection) }
         }
     }
 }

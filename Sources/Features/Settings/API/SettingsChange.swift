@@ -25,7 +25,9 @@ struct SettingsChange {
         site = try body.string("site")
         removed = try body.strings("unset", limit: Self.listLimit) ?? []
         for item in try body.objects("set", limit: Self.listLimit) ?? [] {
-            try add(try item.requiredString("name"), try item.string("value") ?? "", call)
+            let (name, value) = (try item.requiredString("name"), try item.string("value") ?? "")
+            try add(name, value, call)
+            if name == AlarmDocument.setting { try AlarmDocument.checkPatterns(in: value) }
         }
         guard !entries.isEmpty || !removed.isEmpty else {
             throw Problem.invalid("The change is empty. Give it a list 'set' or 'unset'")

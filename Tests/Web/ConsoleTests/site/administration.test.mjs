@@ -11,7 +11,7 @@ const { Console } = await load('console.mjs');
 const { findingsOf } = await load('drill/load.mjs');
 const { h, markup } = await load('element.mjs');
 const { problemText } = await load('notices.mjs');
-const { changesOf, isDoubtful, default: channels } = await load('pages/channels.mjs');
+const { changesOf, default: channels } = await load('pages/channels.mjs');
 const { shellWord } = await load('pages/invitations.mjs');
 const { concerns } = await load('pages/nodes.mjs');
 const { default: settings } = await load('pages/settings.mjs');
@@ -102,12 +102,6 @@ test('an empty field keeps a credential, and removes any other property', () => 
     const values = { url: '', user: 'ada', password: '', caFile: '' };
     assert.deepEqual(changesOf('dead-man', values), { type: 'dead-man', user: 'ada', caFile: null });
     assert.equal(changesOf('dead-man', { ...values, user: '' }).password, null);
-});
-
-test('a pattern that names no kind of alarm and no usual source is doubted', () => {
-    const right = ['*', 'node-down', 'backup-*', 'node-down:node-3', 'node-down:*', 'node-3', 'schedule-*', 'cluster'];
-    const wrong = ['node_down', 'node-dwon', 'backup', 'backups-*', 'node-3:node-down'];
-    assert.deepEqual([...right, ...wrong].filter(one => isDoubtful(one, ['node-down', 'backup-old'])), wrong);
 });
 
 test("a channel is not saved over a colleague's change without consent", async context => {

@@ -35,9 +35,6 @@ export async function loadRunbook() {
         .catch(() => {});
 }
 
-/** The kinds of alarm, or undefined until the runbook is loaded. */
-export const alarmKinds = () => entries && [...entries.keys()];
-
 /**
  * @param {string} kind
  * @param {boolean} open

@@ -48,7 +48,8 @@
  * @typedef {{id: string, kind: string, source: string, severity: string, summary: string, present: boolean}} Alarm
  * @typedef {{items: Alarm[], channels: string[], noQuorum: boolean}} Alarms
  * @typedef {{name: string, type?: string, site?: string, host?: string, from?: string, to?: string[], tls?: boolean,
- *     user?: string, caFile?: string, minimumSeverity?: string, match?: string[], isHere?: boolean}} Channel
+ *     user?: string, caFile?: string, minimumSeverity?: string, match?: string[], isHere?: boolean,
+ *     problem?: string}} Channel
  */
 
 /**

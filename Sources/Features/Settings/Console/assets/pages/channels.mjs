@@ -9,7 +9,6 @@ import { button, heading, word } from '../parts.mjs';
 import { Halt, withProgress } from '../progress.mjs';
 import { beginning, listField, listIn, tableCard, textColumn } from '../resources.mjs';
 import { isAdministrator, steersCluster } from '../rights.mjs';
-import { alarmKinds, loadRunbook } from '../runbook.mjs';
 import { t } from '../text.mjs';
 import { caution, checksFirst, guardedPart, nodeTroubles, overrides, settingsPath } from './settings-change.mjs';
 
@@ -195,28 +194,6 @@ function routeText({ type, minimumSeverity = 'info', match = [] }) {
     return type && [t(`from.${minimumSeverity}`), ...match].join(' · ');
 }
 
-const usualSource = /^((node|link|group)-\d|(site|schedule|job|channel|drill)-|(cluster|engine|schedules)$)/;
-
-/**
- * A test ignores `match`, so it does not reveal a typing error there. The server cannot refuse one, because a process
- * chooses the source of its alarm.
- * @type {(pattern: string, kinds: string[]) => boolean}
- */
-export function isDoubtful(pattern, kinds) {
-    const [head] = pattern.split(':');
-    if (head.endsWith('*') ? kinds.some(kind => kind.startsWith(head.slice(0, -1))) : kinds.includes(head)) {
-        return false;
-    }
-    return head !== pattern || !usualSource.test(pattern);
-}
-
-/** @type {(channel: Channel) => string[]} */
-function doubts({ name, match = [] }) {
-    const kinds = alarmKinds();
-    const patterns = kinds ? match.filter(pattern => isDoubtful(pattern, kinds)) : [];
-    return patterns.map(pattern => t('channels.doubtful', { name, pattern }));
-}
-
 /** @type {(console: Page) => *} */
 function view(console) {
     const { settings, alarms } = console.data;
@@ -240,7 +217,7 @@ function view(console) {
     return [
         heading({ title: t('page.channels'), below: t('channels.hint'), actions: settings && adds }),
         settings && setting && [...overrides(setting, undefined), ...nodeTroubles(settings)].map(caution),
-        items.flatMap(doubts).map(caution),
+        items.filter(({ problem }) => problem).map(({ name, problem }) => caution(`${name}: ${problem}`)),
         failing.map(alarm => h('p', { class: 'problem', key: alarm.id }, alarm.summary)),
         items.length === 0 && beginning(t('channels.none'), undefined),
         items.length > 0 && tableCard({ title: t('channels.list'), items, columns, key: one => items.indexOf(one) }),
@@ -252,7 +229,6 @@ function view(console) {
 const load = (reader, console) =>
     allOf({
         alarms: reader.get('/thalweg/v1/alarms'),
-        runbook: loadRunbook(),
         settings: isAdministrator(console) ? reader.get(settingsPath) : undefined,
     });
 

@@ -48,12 +48,6 @@ export const channelTexts = {
         'Ids, kinds or sources, such as node-down or backup-*',
         'Kennungen, Arten oder Quellen, etwa node-down oder backup-*',
     ],
-    'channels.doubtful': [
-        '{name} matches “{pattern}”, which is no kind of alarm and no usual source. Check the spelling, or the ' +
-            'channel may miss alarms.',
-        '{name} filtert nach „{pattern}“, das ist keine Alarmart und keine übliche Quelle. Prüfen Sie die ' +
-            'Schreibweise, sonst können dem Kanal Alarme entgehen.',
-    ],
     'channels.sends': ['Sends', 'Sendet'],
     'channels.receiver': ['Receiver', 'Empfänger'],
     'channels.pings': ['Pings while the cluster works', 'Lebenszeichen, solange der Cluster arbeitet'],
