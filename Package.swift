@@ -675,7 +675,8 @@ let targets: [Target] = [
         named: "EventReading",
         uses: [
             "ClusterState", "ClusterTransport", "EventStream", "Gateway", "HTTPAPI", "Identifiers", "JSON",
-            "Networking", "Node", "RaftCore", "RaftLog", "Records", "ReplicaCore", "StateMachine", "StateStore",
+            "Networking", "Node", "Outcomes", "RaftCore", "RaftLog", "Records", "ReplicaCore", "StateMachine",
+            "StateStore",
         ]
     ),
     .library("Features/FeatureKit", uses: ["CommandLineClient", "CommandParsing", "Console", "HTTPAPI", "Node"]),

@@ -6,7 +6,7 @@ package struct OriginalWatch: Hashable, Sendable {
     package struct Beat: Hashable, Sendable {
         /// Differs from one beat to the next.
         package let mark: String
-        let interval: Int64
+        package let interval: Int64
 
         package init(mark: String, interval: Int64) {
             self.mark = mark

@@ -1,4 +1,5 @@
 package import Identifiers
+package import RaftCore
 import Records
 
 /// What a backup or a recovery asks a replica for, on this node or another.
@@ -10,6 +11,8 @@ package struct ExcerptRequest: Hashable, Sendable {
     package var through: LogIndex
     /// Whether the replica should first catch up with everything acknowledged so far.
     package var confirms: Bool
+    /// Whether the reader only compares: it gets the timeline, and no entries are kept for it. Since feature level 6.
+    package var isProbe = false
 
     package init(reader: UInt64, after: LogIndex = .zero, through: LogIndex = .zero, confirms: Bool = false) {
         self.reader = reader
@@ -25,13 +28,21 @@ package struct ExcerptRequest: Hashable, Sendable {
             writer.write(after)
             writer.write(through)
             writer.write(confirms)
+            if isProbe { writer.write(isProbe) }
         }
     }
 
     /// - Throws: `DecodingFailure`.
     package init(decoding bytes: [UInt8]) throws {
         self = try BackupEnvelope.decode(bytes) {
-            try Self(reader: $0.unsigned(), after: $0.logIndex(), through: $0.logIndex(), confirms: $0.bool())
+            var request = try Self(
+                reader: $0.unsigned(),
+                after: $0.logIndex(),
+                through: $0.logIndex(),
+                confirms: $0.bool()
+            )
+            if !$0.isAtEnd { request.isProbe = try $0.bool() }
+            return request
         }
     }
 }
@@ -53,6 +64,8 @@ package struct ReplicaExcerpt: Hashable, Sendable {
     package var isConfirmed = false
     /// Whether the replica is connected to a majority of its voters.
     package var hasQuorum = false
+    /// Empty, except for a probe.
+    package var timeline = Timeline()
 
     package init(run: LogRun, saved: DigestSample) {
         self.run = run
@@ -74,6 +87,7 @@ package struct ReplicaExcerpt: Hashable, Sendable {
             writer.write(time)
             writer.write(isConfirmed)
             writer.write(hasQuorum)
+            if !timeline.entries.isEmpty { timeline.write(to: &writer) }
         }
     }
 
@@ -88,6 +102,7 @@ package struct ReplicaExcerpt: Hashable, Sendable {
             excerpt.time = try reader.groupTime()
             excerpt.isConfirmed = try reader.bool()
             excerpt.hasQuorum = try reader.bool()
+            if !reader.isAtEnd { excerpt.timeline = try Timeline(from: &reader) }
             return excerpt
         }
     }

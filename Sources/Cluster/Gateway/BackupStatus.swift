@@ -17,6 +17,15 @@ package struct BackupStatus: Hashable, Sendable {
         }
     }
 
+    /// Backups with work that the cluster lacks, which no operator has given up.
+    package struct OtherHistory: Hashable, Sendable {
+        /// The one that reaches furthest, within `directory`.
+        package var backup: String
+        package var until: WallTime
+
+        package init(backup: String, until: WallTime) { (self.backup, self.until) = (backup, until) }
+    }
+
     /// A trial restore that succeeded.
     package struct Verification: Hashable, Sendable {
         package var backup: String
@@ -40,6 +49,12 @@ package struct BackupStatus: Hashable, Sendable {
     package var interval: Duration?
     /// Oldest first.
     package var backups: [Backup] = []
+    /// The furthest first.
+    package var otherHistories: [OtherHistory] = []
+    /// Of this node's oldest backup of any history.
+    package var oldestTime: WallTime?
+    /// Whether the location has lost all backups of this node.
+    package var areGone = false
     /// Everything acknowledged before this time is in the newest backup or its archived log.
     package var archivedUntil: WallTime?
     /// Attempts are numbered from 1 since the node started: the last one requested, started and finished.
@@ -60,6 +75,12 @@ package struct BackupStatus: Hashable, Sendable {
     package var verification: Verification?
     /// Why the last trial restore failed; nil if it succeeded.
     package var verificationFailure: String?
+
+    /// What `areGone` means, and what to do.
+    package var goneText: String {
+        "'\(directory)' no longer has this node's backups, so it takes none. Mount the storage. If they are lost for "
+            + "good, run 'thalweg backup --anew' on this node"
+    }
 
     package init(directory: String, interval: Duration?) {
         self.directory = directory

@@ -269,7 +269,9 @@ package protocol ClusterAdministration: Sendable {
     /// This node's latest comparison; nil before the first.
     func comparison() async -> ComparisonView?
     /// Requests a backup as soon as possible, if this node has a backup folder.
-    func requestBackup() async
+    ///
+    /// - Parameter isAnew: whether it may be taken although the earlier ones are gone.
+    func requestBackup(isAnew: Bool) async
     /// Nil for a node that takes no backups.
     func backupStatus() async -> BackupStatus?
 }

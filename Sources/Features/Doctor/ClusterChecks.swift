@@ -129,7 +129,11 @@ struct ClusterChecks {
         let fix = "Check that '\(status.text("directory"))' is mounted and has room, then run 'thalweg backup create'."
         var problems = [status.text("failure"), status.text("archiveFailure")].filter { !$0.isEmpty }
             .map { "Backing up has failed: \($0)" }
-        if try SearchPage(status).items.isEmpty { problems.append("There is no backup yet.") }
+        if try SearchPage(status).items.isEmpty {
+            problems.append(
+                status.member("areGone")?.boolValue == true ? "The backups are gone." : "There is no backup yet."
+            )
+        }
         if case let reason = status.text("verificationFailure"), !reason.isEmpty {
             problems.append("A trial restore has failed: \(reason)")
         }

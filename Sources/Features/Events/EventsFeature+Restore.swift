@@ -1,6 +1,6 @@
 import ClusterState
+import EventReading
 import EventStream
-import HTTPAPI
 import Identifiers
 import JSON
 package import Node
@@ -16,31 +16,10 @@ extension EventsFeature {
             previousClusterID: restore.previousClusterID,
             ends: restore.ends,
             to: clusterState
-        ) { Self.event(of: restore, lineage: $0) }
-    }
-
-    private static func event(of restore: RestorePoint, lineage: [StreamFork]) -> CloudEvent {
-        func date(_ milliseconds: Int64) -> JSONValue {
-            milliseconds > 0 ? .string(DateTime.text(milliseconds)) : .null
+        ) {
+            let lost = (restore.lostFrom.rawValue, restore.lostUntil.rawValue)
+            return .restored(from: restore.previousClusterID, lost: lost, lineage: $0)
         }
-        // Each fork ends the branch that the one before it has begun.
-        let kept = zip([nil] + lineage.map { Optional($0.name) }, lineage).flatMap { branch, fork in
-            fork.end.groups.map { group in
-                JSONValue(members: [
-                    "branch": branch.map { .string($0) } ?? .null, "group": .int(Int64(group.rawValue)),
-                    "lastIndex": .int(Int64(fork.end[group].index.rawValue)),
-                    "lastTime": date(fork.end[group].time.rawValue),
-                ])
-            }
-        }
-        var event = CloudEvent()
-        (event.type, event.source, event.subject) = (CloudEvent.restoredType, "/cluster", restore.previousClusterID)
-        (event.time, event.dataSchema) = (GroupTime(by: restore.lostUntil), "urn:\(event.type):1")
-        event.data = JSONValue(members: [
-            "previousClusterId": .string(restore.previousClusterID), "lostFrom": date(restore.lostFrom.rawValue),
-            "lostUntil": date(restore.lostUntil.rawValue), "kept": .array(kept),
-        ]).serialized()
-        return event
     }
 
     package func outsideEffects(of events: [Event]) -> [String] {

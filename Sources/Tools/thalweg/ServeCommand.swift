@@ -306,6 +306,11 @@ struct ServeCommand: AsyncParsableCommand {
                     + "cluster and add it again with a new id (thalweg cluster join)"
             )
         }
+        do {
+            try FirstStart.check(data, backups: configuration.backups, lake: lake.location(writtenFrom:))
+        } catch {
+            throw ServeFailure("thalweg cannot start: \(error)")
+        }
         let run = ServerRun(options: self, logger: logger)
         // Otherwise a new data folder would be left behind.
         if !FileManager.default.fileExists(atPath: data), let obstacle = PortProbe.obstacle(host: host, port: port) {

@@ -37,6 +37,7 @@ struct ServerRun {
         } catch {
             throw ServeFailure("thalweg cannot start: \(error)")
         }
+        if node.isSingle, !options.testMode { FirstStart.note(options.data, backups: configuration.backups) }
         // A full disk must not prevent the start.
         try? node.folder.record(serveArguments: options.recordedArguments, pathOptions: ServeCommand.pathOptions)
         return node

@@ -152,7 +152,7 @@ final class ScriptedGateway: CommandGateway, QueryGateway, StatusGateway, Cluste
 
     func comparison() async -> ComparisonView? { self.state.withLock { $0.script.comparison } }
 
-    func requestBackup() async {}
+    func requestBackup(isAnew: Bool) async {}
 
     func backupStatus() async -> BackupStatus? { nil }
 

@@ -8,6 +8,8 @@ import StateMachine
 /// ```
 /// manifest            written last
 /// options             those of `serve`: see `RecordedOptions`
+/// timeline            which history it has: see `BackupOrigin`
+/// abandoned           once an operator has chosen another history
 /// <group>/            the group's snapshot: state.db and history-*.db
 /// log/00000001 ...    the archived log
 /// log-added/ ...      its continuation once groups were added
@@ -127,7 +129,7 @@ struct BackupFolder: Sendable {
     /// The latest time that can be restored.
     func reach() throws -> WallTime { try chunk(lastChunkNumber()).time }
 
-    private static func decode<Value>(_ location: String, _ body: () throws -> Value) throws -> Value {
+    static func decode<Value>(_ location: String, _ body: () throws -> Value) throws -> Value {
         do { return try body() } catch { throw BackupDamage(description: "\(error) (in '\(location)')") }
     }
 }

@@ -24,6 +24,9 @@ struct BackupRepository: Sendable {
     /// If the location is that of one backup, its name.
     private let only: String?
 
+    var isOneBackup: Bool { only != nil }
+    var advice: String { "name the folder of one backup (see 'thalweg backup list \(location)')" }
+
     /// Touches no bucket yet.
     ///
     /// - Parameters:
@@ -84,12 +87,11 @@ struct BackupRepository: Sendable {
         return names.sorted().compactMap { try? open($0) }
     }
 
-    /// The backup to restore. Never guesses: the operator has to name one if some are damaged, of other clusters, or
-    /// newer and renamed.
+    /// The backup to restore. Never guesses: the operator has to name one if some are damaged, of other clusters or
+    /// histories, or newer and renamed.
     func choose(until: WallTime?, plain: PlainBackups = .refused) throws -> BackupFolder {
         let (backups, faults) = try all()
         let limit = until ?? .max
-        let advice = "name the folder of one backup (see 'thalweg backup list \(location)')"
         let earlier = backups.filter { $0.manifest.time <= limit }
         // The key of an older backup may have been retired.
         let newestName = earlier.last?.name ?? ""
@@ -114,14 +116,7 @@ struct BackupRepository: Sendable {
                     + limit.text
             )
         }
-        // A site that was cut off goes on taking backups after a takeover, of a history that no longer counts.
-        let epoch = backups.map(\.manifest.epoch).filter { $0 <= limit.rawValue }.max() ?? 0
-        guard let backup = try Self.furthest(of: earlier.filter { $0.manifest.epoch >= epoch }, limit: limit) else {
-            throw NodeFailure(
-                "A standby site took over at \(WallTime(epoch).text), and took its first backup after \(limit.text). "
-                    + "Give an earlier or later time, or \(advice)"
-            )
-        }
+        let backup = try Self.furthest(of: prevailing(among: backups, until: until), limit: limit) ?? oldest
         let isEarlier = !backups.contains { $0.files.key != nil && $0.manifest.time < backup.manifest.time }
         let isTrusted = plain != .refused && only != nil || plain == .ifEarlier && isEarlier
         guard keys.isEmpty || backup.files.key != nil || isTrusted else {

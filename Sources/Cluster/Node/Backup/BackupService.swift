@@ -11,7 +11,7 @@ import Synchronization
 
 /// Takes a node's backups, archives the log between them and deletes those that have expired.
 final class BackupService: Sendable {
-    private struct State {
+    struct State {
         var status: BackupStatus
         var schedule: BackupSchedule
         var tasks: [Task<Void, Never>] = []
@@ -28,6 +28,7 @@ final class BackupService: Sendable {
         var isArchiveClosed = false
         /// Set while a new backup waits for the last round of its predecessor's archive.
         var awaitsLastRound = false
+        var nextSurvey = ContinuousClock.now
     }
 
     /// How long a stop waits for the archive's last round.
@@ -35,22 +36,24 @@ final class BackupService: Sendable {
     /// For how long the logs are kept for an archive that waits for its bucket.
     private static let outagePatience = Duration.seconds(1_800)
 
-    private let settings: BackupSettings
-    private let access: ReplicaAccess
+    let settings: BackupSettings
+    let access: ReplicaAccess
+    let census: BackupCensus
     private let location: BackupRepository
-    private let verifier: BackupVerifier?
+    let verifier: BackupVerifier?
     /// For temporary files that are not encrypted, and so must stay with the node's own.
-    private let work: String
-    private let state: Mutex<State>
+    let work: String
+    let state: Mutex<State>
 
-    private var repository: BackupRepository { location.with(keys: settings.keys) }
+    var repository: BackupRepository { location.with(keys: settings.keys) }
     private var now: WallTime { access.base.clock.agreedDate }
-    private var logger: Logger { access.base.logger }
+    var logger: Logger { access.base.logger }
 
     /// Never touches a disk.
     var status: BackupStatus {
         let state = state.withLock { $0 }
         var status = state.status
+        status.otherHistories = census.undecided
         status.keyID = settings.keys.first?.id
         status.archiveFailure = state.outage.map { "Retrying: \($0)" } ?? status.archiveFailure
         // The first backup may take hours, and has no archive until then.
@@ -67,6 +70,7 @@ final class BackupService: Sendable {
         let repository = try BackupRepository(settings.directory, keys: settings.keys, writingFor: access.base.folder)
         let work = "\(access.base.folder.path)/backup-work"
         (self.settings, self.access, location, self.work) = (settings, access, repository, work)
+        census = BackupCensus(access)
         verifier = settings.verification.map {
             BackupVerifier($0, of: repository, keyFile: settings.keyFile, work: work, base: access.base)
         }
@@ -77,6 +81,9 @@ final class BackupService: Sendable {
 
     func start() {
         StoreOutages.observe(.backup) { [weak self] in self?.noteOutage($0) }
+        access.services[HistoryService.self]?.add("backups") { [weak self] in
+            try await self?.abandonOtherHistories() ?? []
+        }
         let tasks = [Task { await takeBackups() }, Task { await archiveLog() }, Task { await verifyBackups() }]
         state.withLock { $0.tasks = tasks }
     }
@@ -124,31 +131,29 @@ final class BackupService: Sendable {
     }
 
     /// Requests a backup that starts after this call. Concurrent requests share one backup.
-    func request() { state.withLock { $0.status.requested = $0.status.started + 1 } }
+    ///
+    /// - Parameter isAnew: whether it may be taken although the earlier ones are gone.
+    func request(isAnew: Bool) async {
+        if isAnew { try? await offload { BackupMarker.clear(in: self.access.base.folder.path) } }
+        state.withLock { $0.status.requested = $0.status.started + 1 }
+    }
 
     // MARK: Backups
 
     private func takeBackups() async {
         try? await offload { try FileManager.default.removeItem(atPath: self.work) }
-        var nextSurvey = ContinuousClock.now
-        var keyID = settings.keys.first?.id
+        var (keyID, isHeld) = (settings.keys.first?.id, access.base.hold.isHeld)
         repeat {
             if exchange(&keyID, with: settings.keys.first?.id) != keyID {
-                state.withLock { $0.current = nil }
-                nextSurvey = .now
+                state.withLock { ($0.current, $0.nextSurvey) = (nil, .now) }
             }
-            if .now >= nextSurvey {
-                do {
-                    _ = try await offload { try self.survey() }
-                } catch {
-                    // Backups that have vanished must not count as fresh. Those of a bucket that is away have not.
-                    if !(error is StoreFailure) { state.withLock { $0.status.backups = [] } }
-                }
-                nextSurvey = .now + .seconds(60)
+            if exchange(&isHeld, with: access.base.hold.isHeld) != isHeld || .now >= state.withLock({ $0.nextSurvey }) {
+                let isSettled = (try? await survey()) != nil || isHeld
+                state.withLock { $0.nextSurvey = .now + .seconds(isSettled ? 60 : 3) }
             }
             let isDue = state.withLock {
                 $0.status.requested > $0.status.started
-                    || $0.schedule.isDue(backups: $0.status.backups.map(\.time), now: now)
+                    || !$0.status.areGone && $0.schedule.isDue(backups: $0.status.backups.map(\.time), now: now)
             }
             if isDue, !access.base.hold.isHeld { await attempt() }
         } while (try? await Task.sleep(for: .milliseconds(200))) != nil
@@ -180,11 +185,11 @@ final class BackupService: Sendable {
         let storage = repository.storage
         let isInPieces = !storage.isLocal || !repository.keys.isEmpty
         let staging = "\(work)/staging"
-        let (earlier, folder) = try await offload { [self] in
-            let earlier = try prune(sparesShared: true).last
+        let earlier = try await prune(sparesShared: true).last
+        let folder = try await offload { [self] in
             if verifier?.failure != nil { storage.distrustSharedFiles() }
             // A folder's draft needs no name yet.
-            return (earlier, isInPieces ? staging : storage.root + (try storage.begin("")))
+            return isInPieces ? staging : storage.root + (try storage.begin(""))
         }
         let pace = BackupThrottle(bytesPerSecond: settings.bytesPerSecond, beside: access.base.folder) { bytes in
             self.state.withLock { $0.status.copiedBytes += bytes }
@@ -196,7 +201,8 @@ final class BackupService: Sendable {
             isExtended: settings.logInterval != nil,
             options: settings.recordedOptions,
             destination: isInPieces ? repository : nil,
-            earlier: earlier
+            earlier: earlier,
+            rivals: Set(census.foreign.keys)
         )
         do {
             let (draft, name, omitted) = try await withTaskCancellationHandler {
@@ -205,10 +211,8 @@ final class BackupService: Sendable {
                 pace.cancel()
             }
             try await completeArchive()
-            try await offload {
-                try storage.publish(draft, as: name)
-                try self.prune(sparesShared: false)
-            }
+            try await offload { try storage.publish(draft, as: name) }
+            try await prune(sparesShared: false)
             state.withLock { $0.status.omitted = omitted }
             return storage.root + name
         } catch {
@@ -219,50 +223,6 @@ final class BackupService: Sendable {
             }
             throw error
         }
-    }
-
-    /// Lists this node's backups and records them in the status. Blocks.
-    private func survey() throws -> [BackupFolder] {
-        let all = try repository.all().sound
-        access.base.lookForTakeover(in: all)
-        let own = all.filter { $0.manifest.directoryID == access.base.folder.identity.directoryID }
-        record(own)
-        return own
-    }
-
-    private func record(_ backups: [BackupFolder]) {
-        func item(_ backup: BackupFolder) -> BackupStatus.Backup {
-            BackupStatus.Backup(name: backup.name, time: backup.manifest.time, byteCount: backup.manifest.byteCount)
-        }
-        let (all, key) = (backups.map(item), settings.keys.first?.id)
-        let current = backups.filter { $0.files.key?.id == key }.map(item)
-        state.withLock { state in
-            // The server was restarted with another key, or has got its first.
-            if state.current == nil, current.last != all.last { state.schedule.archiveBroke() }
-            if state.status.backups.isEmpty, !all.isEmpty { state.lastArchived = .now }
-            (state.status.backups, state.current) = (all, current)
-        }
-    }
-
-    /// Deletes what has expired. Blocks.
-    ///
-    /// - Returns: the backups that are left.
-    @discardableResult
-    private func prune(sparesShared: Bool) throws -> [BackupFolder] {
-        try? FileManager.default.removeItem(atPath: "\(work)/staging")
-        let backups = try survey()
-        let now = access.base.clock.expiryTime
-        let (count, followed) = state.withLock {
-            ($0.schedule.expiredCount(backups: backups.map(\.manifest.time), now: now), $0.followed)
-        }
-        // While later backups cannot be restored, the last one that could stays.
-        let proven = verifier?.failure == nil ? nil : verifier?.success?.backup
-        let expired = backups.prefix(count).map(\.name).filter { $0 != followed && $0 != proven }
-        let kept = backups.filter { !expired.contains($0.name) }
-        record(kept)
-        for name in expired { try repository.storage.remove(name) }
-        try repository.storage.removeLeftovers(keeping: kept.map(\.name), sparesShared: sparesShared)
-        return kept
     }
 
     // MARK: The log between backups
@@ -302,11 +262,11 @@ final class BackupService: Sendable {
             let confirms = !isLast || access.hasQuorum
             if newest != followed {
                 archive = nil
-                state.withLock { $0.followed = newest }
+                state.withLock { ($0.followed, $0.status.archiveFailure) = (newest, nil) }
             }
             guard let newest else { continue }
             do {
-                if archive == nil { archive = try await offload { try self.resume(newest) } }
+                if archive == nil { archive = try await resume(newest) }
                 archive?.confirms = confirms
                 if let group = try await archive?.catchUp(marksTime: isLast || isAwaited), confirms {
                     throw BackupWriter.noQuorum(group)
@@ -320,12 +280,22 @@ final class BackupService: Sendable {
                     if hasAddedGroups, state.status.backups.last?.name == newest { state.schedule.archiveBroke() }
                 }
             } catch {
+                if error is LogArchive.Overtaken { archive = nil }
                 if !Task.isCancelled { noteArchiveFailure(error, of: newest) }
             }
         }
     }
 
-    private func resume(_ name: String) throws -> LogArchive {
+    private func resume(_ name: String) async throws -> LogArchive {
+        let (backup, archive) = try await offload { try self.openArchive(name) }
+        // Compared last, so that the verdict covers all that the archive follows.
+        guard try await census.isOwn(backup) else {
+            throw LogArchive.Broken(description: "'\(backup.path)' belongs to another history")
+        }
+        return archive
+    }
+
+    private func openArchive(_ name: String) throws -> (BackupFolder, LogArchive) {
         do {
             let backup = try repository.open(name)
             guard backup.files.key != nil || settings.keys.isEmpty else {
@@ -337,14 +307,14 @@ final class BackupService: Sendable {
                 next: try backup.chunk(backup.lastChunkNumber()).successor
             )
             let pace = BackupThrottle(bytesPerSecond: settings.bytesPerSecond, beside: access.base.folder)
-            archive.snapshotCount = backup.manifest.snapshots.count
+            (archive.snapshotCount, archive.isShared) = (backup.manifest.snapshots.count, true)
             archive.laterLevel = try backup.laterLevels().max()
             let schemaLevel = access.base.configuration.installation.schema.level
             archive.expectsRise = try backup.manifest.snapshots.contains {
                 try SnapshotManifest(encoded: $0).schemaLevel < schemaLevel
             }
             archive.content = ContentBackup(access, files: backup.files, pace: pace)
-            return archive
+            return (backup, archive)
         } catch  where !(error is StoreFailure) {
             throw LogArchive.Broken(description: "\(error)")
         }
@@ -353,6 +323,8 @@ final class BackupService: Sendable {
     private func noteArchiveFailure(_ error: any Error, of backup: String) {
         let isNew = state.withLock { state in
             if error is LogArchive.Broken, state.status.backups.last?.name == backup { state.schedule.archiveBroke() }
+            // The share may be gone, or another may be mounted in its place.
+            if state.status.archiveFailure == nil { state.nextSurvey = .now }
             defer { state.status.archiveFailure = "\(error)" }
             return state.status.archiveFailure == nil
         }

@@ -21,6 +21,8 @@ struct BackupWriter: Sendable {
     var destination: BackupRepository?
     /// The backup to share unchanged files with.
     var earlier: BackupFolder?
+    /// See `BackupOrigin.rivals`.
+    var rivals: Set<UInt64> = []
 
     private var base: NodeBase { access.base }
 
@@ -41,6 +43,7 @@ struct BackupWriter: Sendable {
         held.hold(true)
         defer { held.hold(false) }
         let sources = try await findSources(reader: manifest.id)
+        let origin = try await origin(of: sources)
         try await offload { try DataFolder.makeFolder(folder) }
         let first = LogChunk(backup: manifest.id, number: 1, time: try await earliestTime(), runs: sources.map(\.run))
         var archive = LogArchive(access, files: local, next: first, survivors: survivors)
@@ -73,6 +76,7 @@ struct BackupWriter: Sendable {
         }
         try await offload { [manifest] in
             if let options { try files.write(options.encoded(), to: RecordedOptions.fileName) }
+            try files.write(origin.encoded(), to: BackupOrigin.fileName)
             try files.write(manifest.encoded(), to: BackupFolder.manifestName)
         }
         return (files.folder, name, content?.omitted ?? [])
@@ -173,6 +177,16 @@ struct BackupWriter: Sendable {
             sources.append((node, LogRun(group: group, after: excerpt.saved.index)))
         }
         return sources
+    }
+
+    private func origin(of sources: [(node: NodeID, run: LogRun)]) async throws -> BackupOrigin {
+        var (origin, probe) = (BackupOrigin(), ExcerptRequest(reader: 0))
+        (origin.rivals, origin.dataFolder) = (rivals, try ClusterSettings.absolute(base.folder.path))
+        probe.isProbe = true
+        for (node, run) in sources {
+            origin.timelines[run.group] = try await access.excerpt(of: run.group, probe, from: [node]).excerpt.timeline
+        }
+        return origin
     }
 
     private func path(of group: GroupID) -> String { "\(folder)/\(group)" }

@@ -11,6 +11,11 @@ struct LogArchive: Sendable {
         let description: String
     }
 
+    /// The next chunk exists: its write seemed to fail, or a copy of this machine has continued the archive.
+    struct Overtaken: Error, CustomStringConvertible {
+        let description = "the backup has a part of the log that this server did not expect"
+    }
+
     let access: ReplicaAccess
     var files: BackupFiles
     /// The next chunk to write; has no entries.
@@ -27,6 +32,9 @@ struct LogArchive: Sendable {
     var laterLevel: FeatureLevel?
     /// Whether the entries are searched for such a rise.
     var expectsRise = false
+
+    /// Whether the backup is published, so that others may have extended it.
+    var isShared = false
 
     /// False to take what this node has applied, without waiting for a quorum.
     var confirms = true
@@ -115,9 +123,6 @@ struct LogArchive: Sendable {
             guard let other = try? await access.excerpt(of: run.group, request, from: [node]) else { continue }
             if other.excerpt.compacted <= run.end { source = other }
         }
-        if survivors == nil, source.excerpt.isConfirmed, source.excerpt.applied < run.end {
-            throw Broken(description: "group \(run.group) is behind its archive: an old data folder was put back")
-        }
         return source
     }
 
@@ -133,7 +138,10 @@ struct LogArchive: Sendable {
     private mutating func write(_ chunk: LogChunk) async throws {
         try await noteRise(in: chunk)
         let file = BackupFolder.chunkFile(chunk.number, isAdded: hasAddedGroups && !files.isInPieces, level: laterLevel)
-        try await offload { [files] in try files.write(chunk.encoded(), to: file) }
+        try await offload { [files, isShared] in
+            guard try !isShared || files.read(file, limit: LogChunk.byteLimit) == nil else { throw Overtaken() }
+            try files.write(chunk.encoded(), to: file)
+        }
         next = chunk.successor
     }
 

@@ -21,7 +21,7 @@ final class LostEffects: Sendable {
         }
     }
 
-    /// Entries of one group. All backups of an epoch have the same ones.
+    /// Entries of one group. All backups of a history have the same ones.
     private struct Span: Hashable {
         var group: GroupID
         var indexes: [LogIndex?]
@@ -40,9 +40,9 @@ final class LostEffects: Sendable {
     private let counted = Mutex<[Span: Tally]>([:])
     private let isStopped = Atomic(false)
 
-    /// - Parameter backups: those that may continue the log of `restored`.
-    init(after restored: BackupFolder, backups: [BackupFolder], _ installation: Installation) {
-        self.backups = backups.filter { $0.manifest.epoch == restored.manifest.epoch }
+    /// - Parameter backups: those of the restored history, oldest first.
+    init(backups: [BackupFolder], _ installation: Installation) {
+        self.backups = backups
         self.installation = installation
     }
 

@@ -3,6 +3,7 @@ import Foundation
 import Identifiers
 import JSON
 package import Logs
+import ProcessKit
 import RaftCore
 import ReplicaCore
 import StateMachine
@@ -123,6 +124,7 @@ package struct Recovery: Sendable {
             report.set("brokenTransfers", .whole(restored.gaps.reduce(0) { $0 + $1.sequences.count }))
             let forked = restored.groups.filter { $0.foreignIndex != nil }
             report.set("forkedGroups", .array(forked.map { .whole($0.group.rawValue) }))
+            if returning.addresses.isEmpty { report.set("histories", histories(beside: restored)) }
             try confirm(JSONValue.object(report).serialized())
             if let node = access.nodes.first(where: { !nodes.contains($0) }) {
                 throw NodeFailure("Node \(node) has just come back. Run this again")
@@ -138,6 +140,20 @@ package struct Recovery: Sendable {
             try target.finish(restored.groups, as: founder, with: returning, noting: &report)
             return report
         }
+    }
+
+    /// Those in the survivor's backups; null if it has taken none, or their location does not respond. Blocks.
+    private func histories(beside restored: RollForward) -> JSONValue {
+        guard let marker = BackupMarker(in: survivor.dataFolder) else { return .null }
+        progress("looking at the backups")
+        let ends = restored.groups.map {
+            ($0.group, EntryID(term: $0.position.appliedTerm, index: $0.position.appliedIndex))
+        }
+        let cluster = restored.backup.manifest.clusterID
+        let found = Share.ask(marker.location, seconds: 60) {
+            marker.histories(beside: Dictionary(uniqueKeysWithValues: ends), of: cluster) ?? .null
+        }
+        return found ?? .null
     }
 
     /// The healthy replicas of every group, in the order of `nodes`.

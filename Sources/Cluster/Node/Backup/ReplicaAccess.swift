@@ -66,6 +66,8 @@ struct ReplicaAccess: Sendable {
 
     private func ask(_ node: NodeID, _ request: ExcerptRequest, _ group: GroupID) async throws -> ReplicaExcerpt {
         guard node != base.node, let link = base.link else { return try await answer(request, group) }
+        var request = request
+        if base.groups.clusterLevel < 6 { request.isProbe = false }
         let payload = ForwardedRequest.excerptWanted(group: group, request).encoded()
         return try ReplicaExcerpt(decoding: await link.request(payload, to: node, timeout: .seconds(30)))
     }
@@ -86,11 +88,14 @@ struct ReplicaAccess: Sendable {
         let members = view.membership.configuration
         guard members.allMembers.contains(base.node) else { throw NodeFailure("it has not received the group") }
         let isCaughtUp = request.after >= view.appliedIndex
-        runner.logHolds.hold(after: request.after, for: request.reader, isCaughtUp: isCaughtUp, now: base.clock.now)
+        if !request.isProbe {
+            runner.logHolds.hold(after: request.after, for: request.reader, isCaughtUp: isCaughtUp, now: base.clock.now)
+        }
 
         var excerpt = try await base.queryThreads.run { try read(request, group) }
         excerpt.applied = view.appliedIndex
         excerpt.time = view.groupTime
+        if request.isProbe { excerpt.timeline = view.timeline }
         excerpt.isConfirmed = isConfirmed
         excerpt.hasQuorum = base.link?.reach.hasQuorum(members) ?? true
         return excerpt

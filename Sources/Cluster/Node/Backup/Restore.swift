@@ -29,6 +29,7 @@ package enum Restore {
         }
         return JSONValue(members: [
             "items": .array(items),
+            "histories": repository.report(on: backups.compactMap { try? $0.span() }),
             "faults": .array(faults.map { .string($0) }),
             "renamed": .array(try repository.renamed().map { .string($0.name) }),
         ])
@@ -75,7 +76,7 @@ package enum Restore {
         report.set("passedOver", passedOver(in: repository, by: restored))
         progress("saving")
         try target.finish(restored.groups, as: nil, noting: &report)
-        _ = try backup.options()
+        _ = try (backup.options(), backup.origin())
         for name in ["data", "clusterId", "nodeId"] { _ = report.remove(name) }
         return JSONValue.object(report).serialized()
     }
@@ -112,12 +113,21 @@ package enum Restore {
         } catch let damage as BackupDamage {
             throw NodeFailure("\(damage). Delete it to restore without the server's options")
         }
+        do {
+            if isEncrypted { _ = try backup.origin() }
+        } catch let damage as BackupDamage {
+            throw NodeFailure("\(damage). Delete it to restore this backup without comparing its history with others")
+        }
         try check(founder, replaces: backup.manifest.clusterID)
         let target = try RestoreTarget(path: data, installation)
         defer { target.discard() }
         let hold = try RestoreHold(of: backup, in: repository, isTrial: isTrial)
-        let others = (try? repository.all().sound.filter { !isEncrypted || $0.files.key != nil }) ?? [backup]
-        let effects = LostEffects(after: backup, backups: others, installation)
+        let (span, around) = (try backup.span(), repository.surroundings().filter { $0.span.name != backup.name })
+        let related = around.filter { !$0.span.contradicts(span) && (!isEncrypted || $0.backup.files.key != nil) }
+        let others = ([backup] + (repository.isOneBackup ? [] : related.map(\.backup))).sorted {
+            $0.manifest.time < $1.manifest.time
+        }
+        let effects = LostEffects(backups: others, installation)
         if let until { effects.countAhead(after: until) }
         defer { effects.stop() }
         let restored = try RollForward(
@@ -138,6 +148,7 @@ package enum Restore {
         var report = restored.report
         report.set("backup", .string(backup.path))
         report.set("passedOver", passedOver(in: repository, by: restored))
+        report.set("histories", repository.report(on: [span] + around.map(\.span), restored: span))
         progress("reading the log of the lost period")
         let lost = LostPeriod(after: restored, effects)
         progress("saving")

@@ -81,7 +81,7 @@ package struct NodeAdministration: ClusterAdministration {
         return .done
     }
 
-    package func requestBackup() async { backups?.request() }
+    package func requestBackup(isAnew: Bool = false) async { await backups?.request(isAnew: isAnew) }
 
     package func backupStatus() async -> BackupStatus? { backups?.status }
 

@@ -42,7 +42,7 @@ package final class NodeVitals: Sendable {
     /// The time of this node's oldest backup; nil if it takes none. While it sees none, its backup storage may only be
     /// out of reach, so any time is possible.
     package var earliestRestorePoint: WallTime? {
-        backups.withLock { $0 }.map { $0.service.status.backups.map(\.time).min() ?? WallTime(0) }
+        backups.withLock { $0 }.map { $0.service.status.oldestTime ?? WallTime(0) }
     }
 
     /// Nil if this node takes no backups.

@@ -27,6 +27,8 @@ package enum AlarmKind: String, CaseIterable, Sendable {
     case backupOld = "backup-old"
     case backupLogOld = "backup-log-old"
     case backupUnrestorable = "backup-unrestorable"
+    case backupsGone = "backups-gone"
+    case otherHistory = "other-history"
     case held
     case holdUnsaved = "hold-unsaved"
     case takeover
@@ -66,6 +68,8 @@ package enum AlarmKind: String, CaseIterable, Sendable {
         case .nodeDown, .siteLost, .diskStalled, .diskSpace, .certificateExpiry, .stateMismatch, .fileDamage: 0
         case .backupOld, .backupLogOld, .backupUnrestorable, .alarmStorm, .process, .test: 0
         case .oldCopy, .drillFailed, .takeover, .workSetAside: 0
+        case .otherHistory: 0
+        case .backupsGone: 2_000
         case .quorumLost, .incidents, .held, .holdUnsaved: 2_000
         case .schedulesOverdue, .runsMissed, .runFailed, .subscriptionLag, .subscriptionFailing: 2_000
         case .runsSkipped, .runOverdue, .runSlow, .homeMoved: 2_000
@@ -114,6 +118,8 @@ package enum AlarmKind: String, CaseIterable, Sendable {
         case .backupOld: "Look for the reason in the log, check the backup folder, and take a backup now."
         case .backupLogOld: "Check that node's backup location. Until it works, a restore from there loses recent work."
         case .backupUnrestorable: "Fix the cause, then run 'thalweg backup'. The new backup is verified at once."
+        case .backupsGone: "Mount the backups' storage. If they are lost for good, run 'thalweg backup --anew'."
+        case .otherHistory: "Choose: restore the backup that the alarm names, or run 'thalweg backup keep-history'."
         case .held: "Run 'thalweg hold'. Lift it only when no other copy of the cluster runs."
         case .holdUnsaved: "Repair the node's disk, and do not restart the node until this alarm has cleared."
         case .takeover: "Send clients to the new site, and keep them away from the old one."

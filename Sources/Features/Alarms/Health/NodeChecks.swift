@@ -26,6 +26,8 @@ struct NodeChecks {
         let backup = facts.backupTrouble.map {
             finding(.backupUnrestorable, .critical, "a trial restore failed: \($0)")
         }
+        let gone = facts.goneBackups.map { finding(.backupsGone, .critical, $0) }
+        let other = facts.otherHistory.map { finding(.otherHistory, .critical, $0) }
         let hold = facts.holdReason.map { finding(.held, facts.isHoldUrgent ? .critical : .warning, $0) }
         let unsaved = facts.holdSaveFailure.map {
             finding(.holdUnsaved, .critical, "a restart would undo the last change of its hold. \($0)")
@@ -33,7 +35,7 @@ struct NodeChecks {
         let jump = facts.clockJump.map { finding(.clockJump, $0.isLeap ? .critical : .warning, $0.text) }
         return [
             hold, stall, space, memory, clock, jump, certificate, state, copy, damage, backup, oldBackup, oldArchive,
-            unsaved, facts.shareTrouble.map { finding(.shareUnavailable, .warning, $0) },
+            gone, other, unsaved, facts.shareTrouble.map { finding(.shareUnavailable, .warning, $0) },
         ]
         .compactMap { $0 }
     }

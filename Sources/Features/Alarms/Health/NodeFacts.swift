@@ -116,6 +116,9 @@ package struct NodeFacts: Sendable {
     /// By how much the archiving of the log is overdue; nil where none is expected.
     package var archiveDelaySeconds: Int64?
     package var archiveFailure: String?
+    /// What to do about backups that are gone, and about those of another history.
+    package var goneBackups: String?
+    package var otherHistory: String?
     /// Why the last trial restore of its backup failed.
     package var backupTrouble: String?
     /// Whether the node must send no notifications, except about a hold that is announced.

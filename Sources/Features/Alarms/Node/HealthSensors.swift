@@ -66,6 +66,8 @@ final class HealthSensors: Sendable {
         facts.backupAgeSeconds = base.vitals.backupAgeSeconds
         if let status = base.vitals.backupStatus {
             facts.backupTrouble = status.verificationFailure
+            facts.goneBackups = status.areGone ? status.goneText : nil
+            facts.otherHistory = status.otherHistoryText
             facts.backupLocation = status.directory
             facts.backupFailure = status.failure ?? status.archiveFailure
             facts.archiveDelaySeconds = status.archiveDelay?.components.seconds

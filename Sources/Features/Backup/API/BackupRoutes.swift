@@ -6,7 +6,7 @@ import JSON
 import Node
 import StateMachine
 
-/// Taking a backup and watching it. A request carries no parameters: only the server's options say where it writes.
+/// Taking a backup and watching it. A request carries no path: only the server's options say where it writes.
 enum BackupRoutes {
     static let path = "/thalweg/v1/backups"
     private static let statusShape: Shape = [
@@ -14,6 +14,7 @@ enum BackupRoutes {
         "keyId failure archiveFailure verifiedBackup verificationFailure": .text.orNull,
         "archivedUntil verifiedUntil verifiedAt": .date.orNull, "restoreMilliseconds": .integer.orNull,
         "missingObjects": [.text], "items": [["name": .text, "time": .date, "bytes": .integer]],
+        "areGone": .boolean, "otherHistories": [["backup": .text, "until": .date]],
     ]
 
     static let routes: [Route] = [
@@ -23,7 +24,7 @@ enum BackupRoutes {
             "Have this node take a backup",
             needs: .cluster(Permission("BACKUP", "CREATE")),
             audit: .cluster.action("CREATE"),
-            takes: [:],
+            takes: ["anew?": .boolean],
             gives: statusShape,
             note: "409 without `--backup-dir`, or while the node is held",
             handler: request
@@ -36,15 +37,38 @@ enum BackupRoutes {
             gives: statusShape,
             handler: show
         ),
+        Route(
+            .POST,
+            path + "/keep-history",
+            "Give up the other histories that backups or the lake have",
+            needs: .administrator,
+            audit: .cluster.action("UPDATE"),
+            takes: [:],
+            gives: ["abandoned failures": [.text]],
+            handler: keepHistory
+        ),
     ]
 
     @Sendable
-    private static func request(_ call: Call) async throws -> Response {
+    private static func keepHistory(_ call: Call) async throws -> Response {
         _ = try call.object(isRequired: false)
+        guard let histories = call.services[HistoryService.self] else { throw Problem.unsupported("Keeping a history") }
+        let (abandoned, failures) = await histories.keepOwn()
+        var writer = JSONWriter()
+        writer.beginObject()
+        writer.array("abandoned", abandoned) { writer, path in writer.string(path) }
+        writer.array("failures", failures) { writer, text in writer.string(text) }
+        writer.endObject()
+        return .json(writer)
+    }
+
+    @Sendable
+    private static func request(_ call: Call) async throws -> Response {
+        let isAnew = try call.object(isRequired: false).bool("anew") ?? false
         if let reason = await call.services[HoldService.self]?.hold.obstacle() {
             throw Problem(status: 409, title: "INVALID_STATE", detail: reason)
         }
-        await call.backend.administration.requestBackup()
+        await call.backend.administration.requestBackup(isAnew: isAnew)
         return try await show(call)
     }
 
@@ -75,6 +99,11 @@ enum BackupRoutes {
         writer.key("restoreMilliseconds")
         if let duration = status.verification?.milliseconds { writer.int(duration) } else { writer.null() }
         writer.optionalMember("verificationFailure", status.verificationFailure)
+        writer.member("areGone", status.areGone)
+        writer.objects("otherHistories", status.otherHistories) { writer, other in
+            writer.member("backup", other.backup)
+            writer.member("until", DateTime.text(other.until.rawValue))
+        }
         writer.key("items")
         writer.beginArray()
         for backup in status.backups {

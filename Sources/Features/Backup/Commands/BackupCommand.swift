@@ -17,6 +17,7 @@ struct BackupCommand: ParsableCommand {
             """,
         subcommands: [
             BackupEnableCommand.self, BackupCreateCommand.self, BackupListCommand.self, BackupVerifyCommand.self,
+            KeepHistoryCommand.self,
         ],
         defaultSubcommand: BackupCreateCommand.self
     )

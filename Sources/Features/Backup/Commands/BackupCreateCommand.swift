@@ -19,11 +19,14 @@ struct BackupCreateCommand: AsyncParsableCommand {
             """
     )
 
+    @Flag(help: "Take it although the earlier backups are gone, and not just unmounted.")
+    var anew = false
+
     @OptionGroup var common: CommonOptions
 
     func run() async throws {
         try await common.perform { session in
-            let backup = try await session.takeBackup(on: session.connection)
+            let backup = try await session.takeBackup(on: session.connection, isAnew: anew)
             let notes = (backup["missingObjects"].arrayValue ?? []).compactMap(\.stringValue).map {
                 "without the content of \(TerminalText.sanitized($0)), which only the old main site has"
             }

@@ -59,7 +59,7 @@ final class RecoveryOutput: Sendable {
             let renamed = (list["renamed"].arrayValue ?? []).compactMap(\.stringValue).map {
                 "'\($0)' is a renamed backup. It does not expire, and is restored only if you name its folder."
             }
-            let lines = (items.isEmpty ? [] : table.lines(fitting: terminal.width)) + renamed
+            let lines = (items.isEmpty ? [] : table.lines(fitting: terminal.width)) + renamed + Self.historyLines(list)
             return lines.isEmpty && list["faults"].arrayValue == [] ? ["no backups"] : lines
         }
         let faults = (list["faults"].arrayValue ?? []).compactMap(\.stringValue)
@@ -74,7 +74,9 @@ final class RecoveryOutput: Sendable {
     /// Prints the result of a restore, and what to do next.
     func restored(_ report: [UInt8], authority: String?) throws {
         try show(report) { report in
-            let head = ["Restored \(report.text("backup"))."] + Self.reach(report) + Self.holdLines(report) + [""]
+            let head =
+                ["Restored \(report.text("backup"))."] + Self.reach(report) + Self.holdLines(report)
+                + Self.historyLines(report) + [""]
             return head + groupLines(report) + Self.lostLines(report["lostPeriod"])
                 + NextSteps(report: report, authority: authority).lines
         }
@@ -87,7 +89,7 @@ final class RecoveryOutput: Sendable {
                 "Recovered. Stop the other survivors now; they belong to the old cluster.",
                 "What the lost entries did outside the cluster is unknown.",
                 "Once it runs, 'thalweg hold lift --retire-original' keeps the lost machines from working again.",
-            ] + NextSteps(report: $0, authority: authority).lines
+            ] + Self.historyLines($0, least: 1) + NextSteps(report: $0, authority: authority).lines
         }
     }
 
@@ -167,7 +169,7 @@ final class RecoveryOutput: Sendable {
             "Whatever was acknowledged after these entries will be lost. If those nodes are",
             "only partitioned, two clusters will do the same work: shut them down.",
         ]
-        return lines + Self.lossLines(plan) + [""]
+        return lines + Self.lossLines(plan) + Self.historyLines(plan, least: 1) + [""]
     }
 
     private func groupLines(_ report: JSONValue, isTakeover: Bool = false) -> [String] {
@@ -196,6 +198,21 @@ final class RecoveryOutput: Sendable {
             TerminalText.sanitized("Passed over the newer backup \($0.text("backup")): \($0.text("reason")).")
         }
         return lines + (newer.count > 5 ? ["Passed over \(newer.count - 5) more; --json lists them."] : [])
+    }
+
+    private static func historyLines(_ report: JSONValue, least: Int = 2) -> [String] {
+        let histories = report["histories"].arrayValue ?? []
+        guard histories.count >= least else { return [] }
+        let notes = [
+            ("isRestored", "the restored history"), ("isAbandoned", "given up"),
+            ("reachesFurther", "has work that the survivors lack; 'thalweg restore' gets it back"),
+        ]
+        let heading = histories.count == 1 ? "The backups have one history:" : "The backups have several histories:"
+        return ["", heading]
+            + histories.map { history in
+                let marks = notes.filter { history[$0.0].boolValue == true }.map { " (\($0.1))" }
+                return "  \(history.text("backup")) reaches \(history.text("until"))" + marks.joined()
+            }
     }
 
     private static func holdLines(_ report: JSONValue) -> [String] {

@@ -7,8 +7,8 @@ extension Session {
     /// Has a node take a backup, and waits for it.
     ///
     /// - Returns: its path, time, bytes and missingObjects.
-    package func takeBackup(on connection: ServerConnection) async throws -> JSONValue {
-        let status = try await attemptBackup(on: connection)
+    package func takeBackup(on connection: ServerConnection, isAnew: Bool = false) async throws -> JSONValue {
+        let status = try await attemptBackup(on: connection, isAnew: isAnew)
         guard status.text("failure").isEmpty, let backup = status.member("items")?.arrayValue?.last else {
             throw ClientFailure.refused("the backup failed: \(status.text("failure"))")
         }
@@ -19,9 +19,10 @@ extension Session {
     }
 
     /// - Returns: the server's status once the attempt has ended.
-    private func attemptBackup(on connection: ServerConnection) async throws -> JSONValue {
+    private func attemptBackup(on connection: ServerConnection, isAnew: Bool) async throws -> JSONValue {
         func send(_ method: APIRequest.Method) async throws -> JSONValue {
-            let request = APIRequest(method: method, root: APIRequest.ownRoot, path: "/backups", subject: "the backup")
+            var request = APIRequest(method: method, root: APIRequest.ownRoot, path: "/backups", subject: "the backup")
+            if isAnew, method == .post { request.body = .json(JSONValue(members: ["anew": .bool(true)])) }
             return try await connection.send(request)
         }
         let attempt = try await send(.post)["requested"].int64Value ?? 0

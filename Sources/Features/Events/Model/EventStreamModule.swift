@@ -9,6 +9,7 @@ extension Module {
         eventNumbers: 2_100...2_199,
         records: [ClusterEventRecord.self, RestoreRecord.self],
         events: [EventsNoted.self, ClusterEventKept.self],
+        commands: [AnnounceRevert.self],
         runtime: { _, environment in environment[WithoutEvents.self] == nil ? EventRecorder() : nil }
     )
 }

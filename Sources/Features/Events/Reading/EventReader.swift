@@ -3,6 +3,8 @@ package import EventStream
 package import Gateway
 package import Identifiers
 package import Node
+import StateMachine
+import Synchronization
 
 /// Events that follow a cursor.
 package struct EventBatch: Sendable {
@@ -26,12 +28,14 @@ package final class EventReader: NodeService {
     private static let patience = Duration.seconds(5)
 
     let clock: NodeClock
+    let node: NodeContext
+    let histories = Mutex<HistoryService?>(nil)
     private let groups: NodeGroups
     /// By the number of the group.
     private let streams: [PlacedStream]
 
     package init(_ node: NodeContext) {
-        (clock, groups) = (node.clock, node.groups)
+        (self.node, clock, groups) = (node, node.clock, node.groups)
         streams = node.groups.possible.map { PlacedStream($0, node) }
     }
 
@@ -83,6 +87,13 @@ package final class EventReader: NodeService {
             guard ContinuousClock.now < deadline, !Task.isCancelled else { throw failure }
             try? await Task.sleep(for: Self.pace * 5)
         }
+    }
+
+    /// See `GroupQuestion.lastBatch`. Nil if only a node of the previous release may have the group.
+    func lastBatch(of group: GroupID, through time: GroupTime) async throws -> EventPosition? {
+        let stream = streams[Int(group.rawValue)]
+        guard !stream.isElsewhere || groups.clusterLevel >= 6 else { return nil }
+        return try await stream.ask(.lastBatch(time), isLinearizable: true).get().position
     }
 
     // MARK: Events
@@ -216,6 +227,8 @@ package final class EventReader: NodeService {
     // MARK: In the node
 
     package func register(in services: inout Services) { services[EventReader.self] = self }
+
+    package func connect(to services: Services) { histories.withLock { $0 = services[HistoryService.self] } }
 
     package func observer(of group: GroupID) -> (any StateObserver)? { streams[Int(group.rawValue)].makeObserver() }
 

@@ -9,6 +9,9 @@ enum GroupQuestion: Sendable {
     case earliest
     case latest
     case page(PageRequest)
+    /// The last batch up to a time. If none is kept, the time is 0, and so is the index unless batches have expired.
+    /// Since feature level 6.
+    case lastBatch(GroupTime)
 }
 
 struct PageRequest: Sendable {
@@ -40,6 +43,9 @@ struct EventsRequest: PeerRequest {
         switch question {
         case .earliest: writer.write(UInt8(0))
         case .latest: writer.write(UInt8(1))
+        case .lastBatch(let time):
+            writer.write(UInt8(3))
+            writer.write(time)
         case .page(let request):
             writer.write(UInt8(2))
             request.after.write(to: &writer)
@@ -116,6 +122,7 @@ extension EventsRequest {
                     byteLimit: min(try reader.int(), EventReader.byteLimit)
                 )
             )
+        case 3: question = .lastBatch(try reader.groupTime())
         case let other: throw DecodingFailure("Unknown kind of question: \(other)")
         }
     }

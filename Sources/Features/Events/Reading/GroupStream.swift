@@ -25,6 +25,7 @@ final class GroupStream: Sendable {
         case .latest:
             let time = try batchTime(through: end, floor: try source.floor(isFresh: true))
             return GroupPage(position: EventPosition(index: end, time: time))
+        case .lastBatch(let time): return GroupPage(position: try lastBatch(through: time, end: end))
         case .page(let request):
             do {
                 return try page(request, end: end, floor: try source.floor(isFresh: false))
@@ -82,16 +83,33 @@ final class GroupStream: Sendable {
         var position = position
         position.index = max(position.index, source.origin)
         guard position.index >= floor else { throw EventStreamError.expired(group) }
-        var (low, high) = (floor, min(position.index, end))
+        let high = min(position.index, end)
         guard try batchTime(through: high, floor: floor) > position.time else { return position }
-        while low.next < high {
-            let middle = low + high.distance(from: low) / 2
-            if try batchTime(through: middle, floor: floor) > position.time { high = middle } else { low = middle }
-        }
+        let low = try lastIndex(through: position.time, below: high, floor: floor)
         if position.time > 0, floor > source.origin, try batchTime(through: low, floor: floor) == 0 {
             throw EventStreamError.expired(group)
         }
         return EventPosition(index: low, time: position.time)
+    }
+
+    /// The entry before the first batch that is newer than a time. That batch must not be after `limit`.
+    private func lastIndex(through time: GroupTime, below limit: LogIndex, floor: LogIndex) throws -> LogIndex {
+        var (low, high) = (floor, limit)
+        while low.next < high {
+            let middle = low + high.distance(from: low) / 2
+            if try batchTime(through: middle, floor: floor) > time { high = middle } else { low = middle }
+        }
+        return low
+    }
+
+    private func lastBatch(through limit: GroupTime, end: LogIndex) throws -> EventPosition {
+        let floor = try source.floor(isFresh: true)
+        var index = try lastIndex(through: limit, below: end.next, floor: floor)
+        let time = try batchTime(through: index, floor: floor)
+        guard time > 0 else { return EventPosition(index: floor > source.origin ? floor : .zero) }
+        // Without the markers that follow it, whose indexes another history may have used for batches.
+        while try source.entries(after: index.previous, through: index).first?.time == 0 { index = index.previous }
+        return EventPosition(index: index, time: time)
     }
 
     /// The time of the last batch up to `index`; 0 if none is kept.

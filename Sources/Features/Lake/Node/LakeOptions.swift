@@ -4,6 +4,7 @@ import FileStores
 import Identifiers
 import LakeTables
 import Node
+import ProcessKit
 
 /// The lake's options of `serve`.
 package struct LakeOptions: ParsableArguments, Sendable {
@@ -52,6 +53,15 @@ package struct LakeOptions: ParsableArguments, Sendable {
 
     package var isOn: Bool { lake != nil }
     package var location: String? { lake }
+
+    /// The lake's location, if a server with this data folder has written it last. Blocks.
+    package func location(writtenFrom folder: String) -> String? {
+        guard let lake, let store = try? fileStore(at: lake, for: .lake) else { return nil }
+        let writer = Share.ask(lake, seconds: FirstStart.patienceSeconds) {
+            (try? Journal(store: store).latest())?.dataFolder ?? ""
+        }
+        return writer == folder ? lake : nil
+    }
 
     package func validate() throws { _ = try settings(clock: NodeClock()) }
 

@@ -190,12 +190,13 @@ struct LakePump {
         else { throw StoreFailure("This node cannot confirm that it leads. Try again") }
         let (settings, marker) = (settings, service.marker)
         let found = try await queue.run { try Journal(store: settings.store).latest() }
-        let last = try await adopt(found, acceptsLoss: acceptsLoss)
+        var last = try await adopt(found, acceptsLoss: acceptsLoss)
+        last.dataFolder = try ClusterSettings.absolute(service.node.folder.path)
         // Before anything is written, since opening repeats until somebody acts.
-        let kept = try await reader.current(last.cursor)
+        let kept = try await withoutRevertedWork(reader.current(last.cursor), isChosen: acceptsLoss)
         let (next, gaps) = try await reader.skippingExpired(kept)
         guard gaps.isEmpty || acceptsLoss || found == nil else { throw LakeGap(gaps: gaps) }
-        return try await queue.run {
+        return try await queue.run { [last] in
             if found == nil {
                 guard acceptsLoss || !marker.isSet else {
                     throw StoreFailure(
@@ -210,6 +211,18 @@ struct LakePump {
             try marker.set()
             return writer
         }
+    }
+
+    /// Where the lake continues. Throws if it has events that a revert has lost, until an operator has chosen.
+    private func withoutRevertedWork(_ cursor: EventCursor, isChosen: Bool) async throws -> EventCursor {
+        let shared = try await reader.shared(with: cursor)
+        let lost = cursor.groups.filter { cursor[$0] != shared[$0] }.map { cursor[$0].time }.max()
+        let isAccepted = service.noteRevert(losing: lost) || isChosen
+        guard let lost, !isAccepted else {
+            service.noteRevert(losing: nil)
+            return shared
+        }
+        throw StoreFailure(service.otherHistoryText(until: lost))
     }
 
     /// The journal's latest entry, as this cluster continues it.
@@ -249,7 +262,7 @@ struct LakePump {
             // No restore that this cluster knows of connects the two, so only the times of the positions count.
             var cursor = EventCursor(lineage: ancestry.forks)
             for group in last.cursor.groups { cursor[group] = last.cursor[group] }
-            last.cursor = cursor
+            last.cursor = try await reader.shared(with: cursor)
         }
         (last.clusterID, last.origin) = (clusterID, origin)
         return last

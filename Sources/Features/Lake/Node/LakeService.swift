@@ -3,6 +3,7 @@ import AlarmsFeature
 import ClusterTransport
 import EventReading
 import EventStream
+import FileStores
 import Gateway
 import HTTPAPI
 import Health
@@ -27,6 +28,8 @@ final class LakeService: NodeService {
         var failure: String?
         /// When this node became the writer.
         var since: Int64
+        /// How far the lake has events that a revert has lost, and whether an operator has given those up.
+        var revert: (until: GroupTime, isChosen: Bool)?
     }
 
     /// Beyond `--lake-every`, in milliseconds.
@@ -40,6 +43,7 @@ final class LakeService: NodeService {
     let orders = Mutex(OrderQueue())
     private let leads = Atomic(false)
     private let lag = Mutex<Int64?>(nil)
+    private let histories = Mutex<HistoryService?>(nil)
     private let neighbours = Mutex<(reader: EventReader?, health: (any HealthGateway)?)>((nil, nil))
 
     init(_ node: NodeContext, _ settings: LakeSettings) {
@@ -53,6 +57,11 @@ final class LakeService: NodeService {
         neighbours.withLock { [services] in $0 = (services[EventReader.self], services[(any HealthGateway).self]) }
         services[LakeService.self] = self
         services[LakeReader.self] = LakeReader(settings.store)
+    }
+
+    func connect(to services: Services) {
+        histories.withLock { $0 = services[HistoryService.self] }
+        services[HistoryService.self]?.add("lake") { [weak self] in try await self?.abandonOtherHistory() ?? [] }
     }
 
     func observer(of group: GroupID) -> (any StateObserver)? { group == .cluster ? Observer(self) : nil }
@@ -92,6 +101,35 @@ final class LakeService: NodeService {
             if case .done = await perform(LakeOrder(.status)) { failures += 1 }
             if failures == 3 { return }
         } while (try? await Task.sleep(for: .milliseconds(500))) != nil
+    }
+
+    // MARK: Reverts
+
+    /// - Parameter moment: the time of the lake's last event that the cluster lacks; nil if there is none.
+    /// - Returns: whether an operator has given up that history.
+    @discardableResult
+    func noteRevert(losing moment: GroupTime?) -> Bool {
+        let known = progress.withLock { progress in
+            let known = progress?.revert
+            if known?.until != moment { progress?.revert = moment.map { ($0, false) } }
+            return known
+        }
+        if let moment, known?.until != moment { histories.withLock { $0 }?.noteRevert(losing: moment) }
+        return known?.until == moment && known?.isChosen == true
+    }
+
+    func otherHistoryText(until: GroupTime) -> String {
+        "The lake has events until \(DateTime.text(until.rawValue)) that this server lacks, as after a revert, so it "
+            + "is not written. To go on without them, run 'thalweg backup keep-history'. To get that work back, stop "
+            + "all nodes, move their data away, 'thalweg restore' a backup that reaches so far, and run 'thalweg lake "
+            + "resume'"
+    }
+
+    private func abandonOtherHistory() async throws -> [String] {
+        guard progress.withLock({ $0?.revert }) != nil else { return [] }
+        progress.withLock { $0?.revert?.isChosen = true }
+        if case .failed(let reason) = await perform(LakeOrder(.flush)) { throw StoreFailure(reason) }
+        return [settings.location]
     }
 
     // MARK: Orders
@@ -184,9 +222,14 @@ final class LakeService: NodeService {
             lag.withLock { [ownLag] in $0 = ownLag }
             // The hold has an alarm of its own.
             if node.hold.isHeld { trouble = nil }
-            let finding = trouble.map {
-                AlarmKind.lakeStalled.finding(.warning, "lake", "The lake is stalled or damaged. \($0).")
-            }
+            let revert = node.hold.isHeld ? nil : progress.withLock { $0?.revert }
+            let finding =
+                revert.map {
+                    AlarmKind.otherHistory.finding(.critical, "lake", otherHistoryText(until: $0.until) + ".")
+                }
+                ?? trouble.map {
+                    AlarmKind.lakeStalled.finding(.warning, "lake", "The lake is stalled or damaged. \($0).")
+                }
             neighbours.withLock { $0.health }?.report(finding, by: "lake")
         }
     }

@@ -40,6 +40,8 @@ struct JournalEntry {
     var gaps: [JSONValue] = []
     /// Whether a restore may have brought back the events of gaps or of lost periods, and no repair has followed.
     var hasUnsettledRestore = false
+    /// The absolute path of the writer's data folder.
+    var dataFolder = ""
 
     fileprivate var bytes: [UInt8] {
         func texts(_ list: [String]) -> JSONValue { .array(list.map { .string($0) }) }
@@ -57,7 +59,7 @@ struct JournalEntry {
             "operation": .string(operation), "actions": .object(tables), "origin": .string(origin),
             "marks": .object(states), "rebuilding": texts(rebuilding.sorted()), "excluded": texts(rules.excluded),
             "masked": texts(rules.masked), "unrecordedEnd": .string(unrecordedEnd.text), "gaps": .array(gaps),
-            "hasUnsettledRestore": .bool(hasUnsettledRestore),
+            "hasUnsettledRestore": .bool(hasUnsettledRestore), "dataFolder": .string(dataFolder),
         ]).serialized()
     }
 }
@@ -79,6 +81,7 @@ extension JournalEntry {
         (rebuilding, gaps) = (Set(texts("rebuilding")), json["gaps"].arrayValue ?? [])
         rules = VariableRules(excluded: texts("excluded"), masked: texts("masked"))
         unrecordedEnd = EventCursor(json.text("unrecordedEnd")) ?? cursor
+        dataFolder = json.text("dataFolder")
         hasUnsettledRestore = json["hasUnsettledRestore"] == .bool(true)
     }
 }
