@@ -933,9 +933,10 @@ let targets: [Target] = [
         named: "ProjectsFeature",
         .cold,
         uses: [
-            "BPMNModel", "BPMNParsing", "CommandLineClient", "ConnectorKit", "Connectors", "FeatureKit", "Gateway",
-            "HTTPAPI", "HTTPMessages", "Identity", "IdentityFeature", "JSON", "JSONSchema", "ProcessEngine",
-            "ProcessesCommands", "ProcessesFeature", "ProjectsCommands", "Runners", "StateMachine",
+            "BPMNModel", "BPMNParsing", "CommandLineClient", "ConnectorKit", "Connectors", "EventReading",
+            "EventStream", "FeatureKit", "Gateway", "HTTPAPI", "HTTPMessages", "Identifiers", "Identity",
+            "IdentityFeature", "JSON", "JSONSchema", "ProcessEngine", "ProcessesCommands", "ProcessesFeature",
+            "ProjectsCommands", "ProjectTesting", "Runners", "StateMachine",
         ]
     ),
     .library(
@@ -944,11 +945,10 @@ let targets: [Target] = [
         .cold,
         uses: [
             "BPMNModel", "BPMNParsing", "BuiltInJobs", "Bundles", "Changes", "ClusterState", "CommandLineClient",
-            "CommandParsing",
-            "DataTypesCommands", "DMN", "FEELChecking", "Hashing", "Identifiers", "JobLimitsCommands", "JSON",
-            "JSONSchema", "Objects", "ProcessEngine", "ProcessesCommands", "ProcessesFeature", "ProcessKit",
-            "ProjectTesting", "Records", "ResourceFiles", "Runners", "Schedules", "ServiceDescriptions", "StateMachine",
-            "StateStore", "Subscriptions", "Suggestions", "TimeZones", "XMLReading",
+            "CommandParsing", "DataTypesCommands", "DMN", "FEELChecking", "Hashing", "Identifiers", "JobLimitsCommands",
+            "JSON", "JSONSchema", "Objects", "ProcessEngine", "ProcessesCommands", "ProcessesFeature", "ProcessKit",
+            "ProjectTesting", "Records", "ResourceFiles", "Runners", "Schedules", "StateMachine", "StateStore",
+            "Subscriptions", "Suggestions", "TimeZones", "XMLReading",
         ]
     ),
     .library(
@@ -958,8 +958,8 @@ let targets: [Target] = [
         uses: [
             "BPMNModel", "BPMNParsing", "BuiltInJobs", "Bundles", "Changes", "ClusterState", "CommandLineClient", "DMN",
             "Encodings", "FEEL", "Forms", "Identifiers", "JobKit", "JobSchema", "JSON", "JSONSchema", "ProcessEngine",
-            "ProcessesFeature", "ProcessKit", "Records", "StateStore", "Suggestions", "TextFiles", "TimeZones",
-            "XMLReading",
+            "ProcessesFeature", "ProcessKit", "Records", "ServiceDescriptions", "StateStore", "Suggestions",
+            "TextFiles", "TimeZones", "XMLReading",
         ]
     ),
     .library(

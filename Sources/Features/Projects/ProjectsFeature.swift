@@ -10,6 +10,9 @@ package struct ProjectsFeature: Feature {
 
     package init(compile: @escaping DeploymentCompiler) { self.compile = compile }
 
-    package var routes: [Route] { ResourceVersionRoutes.routes + CheckRoutes.routes(compile: compile) }
+    package var routes: [Route] {
+        ResourceVersionRoutes.routes + CheckRoutes.routes(compile: compile) + [RehearsalRoute.route(compile: compile)]
+    }
+
     package var commands: Subcommands { [.processes: [TestCommand.self, ApplyCommand.self, ExportCommand.self]] }
 }

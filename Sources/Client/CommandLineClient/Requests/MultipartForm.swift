@@ -17,6 +17,8 @@ package struct MultipartForm: Equatable, Sendable {
     package let tenantID: String?
     /// The ids of the processes that the deployment retires.
     package var retiring: [String] = []
+    /// Further parts that are no files.
+    package var fields: [File] = []
 
     package init(files: [File], tenantID: String?) {
         self.files = files
@@ -28,7 +30,7 @@ package struct MultipartForm: Equatable, Sendable {
         var number = 0
         while true {
             let candidate = "thalweg-boundary-\(number)"
-            let isTaken = self.files.contains { Self.contains($0.content, Array(candidate.utf8)) }
+            let isTaken = (self.files + self.fields).contains { Self.contains($0.content, Array(candidate.utf8)) }
             if !isTaken { return candidate }
             // Each taken number stands for at least 18 bytes in some file, so this ends.
             number += 1
@@ -39,6 +41,7 @@ package struct MultipartForm: Equatable, Sendable {
         var form = MultipartWriter(boundary: boundary)
         if let tenantID { form.add("tenantId", Array(tenantID.utf8)) }
         for id in self.retiring { form.add("retire", Array(id.utf8)) }
+        for field in self.fields { form.add(field.name, field.content) }
         for file in self.files {
             form.add("resources", filename: file.name, type: "application/octet-stream", file.content)
         }

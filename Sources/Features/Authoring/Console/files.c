@@ -68,6 +68,9 @@ static const void *const files[] = {
     "assets/editor/origin.mjs", (const unsigned char[]){
 #embed "assets/editor/origin.mjs"
     , 0},
+    "assets/editor/rehearsal.mjs", (const unsigned char[]){
+#embed "assets/editor/rehearsal.mjs"
+    , 0},
     "assets/editor/shelf.mjs", (const unsigned char[]){
 #embed "assets/editor/shelf.mjs"
     , 0},
@@ -163,6 +166,9 @@ static const void *const files[] = {
     , 0},
     "assets/texts/file-editors.mjs", (const unsigned char[]){
 #embed "assets/texts/file-editors.mjs"
+    , 0},
+    "assets/texts/rehearsal.mjs", (const unsigned char[]){
+#embed "assets/texts/rehearsal.mjs"
     , 0},
     "assets/texts/modeler.mjs", (const unsigned char[]){
 #embed "assets/texts/modeler.mjs"

@@ -147,7 +147,7 @@ package struct DeploymentRoutes: Sendable {
         return String(decoding: text, as: UTF8.self)
     }
 
-    private static func resource(_ part: MultipartBody.Part, of body: MultipartBody) throws(Problem)
+    package static func resource(_ part: MultipartBody.Part, of body: MultipartBody) throws(Problem)
         -> DeploymentResource
     {
         let name = part.filename ?? ""

@@ -20,6 +20,7 @@ package struct ApplyCommand: AsyncParsableCommand {
 
             Examples:
               thalweg apply . --env production --dry-run
+              thalweg apply . --env production --rehearse
               thalweg apply . --env production --prune
             """
     )
@@ -33,6 +34,7 @@ package struct ApplyCommand: AsyncParsableCommand {
     @Flag(help: "Like --dry-run, but exit with 1 if anything would change.")
     var check = false
 
+    @OptionGroup var rehearsal: RehearsalOptions
     @OptionGroup var options: PlanOptions
     @OptionGroup var strict: StrictOption
     @OptionGroup var breakage: BreakageOption
@@ -41,7 +43,7 @@ package struct ApplyCommand: AsyncParsableCommand {
 
     package init() {}
 
-    private var isApplied: Bool { !dryRun && !check }
+    private var isApplied: Bool { !dryRun && !check && !rehearsal.isOn }
 
     package func run() async throws {
         try await common.performOnProject { session in
@@ -84,7 +86,8 @@ package struct ApplyCommand: AsyncParsableCommand {
                 plan = run.plan
                 printed += run.warnings.printed
             }
-            try summarize(plan, of: project, warnings: printed)
+            let report = try await rehearsal.report(on: plan, session)
+            try summarize(plan, of: project, warnings: printed, rehearsal: report)
             if check, plan.hasDifferences { throw ExitCode(ClientFailure.Code.refused.rawValue) }
         }
     }
@@ -142,7 +145,7 @@ package struct ApplyCommand: AsyncParsableCommand {
         if !session.isJSON { try Console.lines(plan.changes.flatMap(\.lines).map(TerminalText.sanitized)) }
     }
 
-    private func summarize(_ plan: Plan, of project: Project, warnings: [String]) throws {
+    private func summarize(_ plan: Plan, of project: Project, warnings: [String], rehearsal: JSONValue?) throws {
         let tenant = plan.inventory.tenant
         let count = plan.changes.count(where: \.changesTenant)
         let adopted = plan.ownership.adopted.map { JSONFields(texts: ["kind": $0.noun, "name": $0.name]).value }
@@ -150,6 +153,7 @@ package struct ApplyCommand: AsyncParsableCommand {
             "project": .string(project.name), "tenantId": .string(tenant.id), "applied": .bool(isApplied),
             "changes": .array(plan.changes.map(\.json)), "unchanged": .integer(plan.unchangedCount),
             "adopted": .array(adopted), "warnings": .array(warnings.map { .string($0) }),
+            "rehearsal": rehearsal ?? .null,
         ])
         let changes = count == 0 ? "no changes" : "\(count) \(isApplied ? "changed" : "to change")"
         try tenant.session.show(result) {

@@ -1,9 +1,8 @@
-import BPMNModel
-import BPMNParsing
 import CommandLineClient
 import CommandParsing
 import JSON
 import ProcessKit
+import ProjectTesting
 
 struct RecordCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
@@ -66,7 +65,12 @@ struct RecordCommand: AsyncParsableCommand {
         -> (outcome: String, notes: [String])
     {
         do {
-            let lines = try await Replay.failure(of: test, from: history, session)
+            let folder = try Files.makeTemporaryFolder()
+            defer { Files.removeTree(folder) }
+            try Files.write(test.utf8, to: folder + "/recorded.test.yaml")
+            let file = try YAMLValue(contentsOf: folder + "/recorded.test.yaml", named: "the test")
+            let written = try TestCase.all(in: file, folder: folder)[0]
+            let lines = try await history.failure(of: written, with: RemoteHistory(session: session))
             let note = "This test fails when it is replayed. Correct it before you rely on it:"
             return lines.isEmpty ? ("PASS", []) : ("FAIL", [([note] + lines).joined(separator: "\n  ")])
         } catch {
@@ -77,66 +81,13 @@ struct RecordCommand: AsyncParsableCommand {
 
     private func history(_ session: Session) async throws -> InstanceHistory {
         let request = APIRequest(.get, "process-instances", key.text, about: "process instance \(key)")
-        var history = InstanceHistory(instance: try await session.connection.send(request))
-        func search(_ collection: String, _ field: String, _ key: String) async throws -> [JSONValue] {
-            try await session.all("/\(collection)/search", where: JSONValue(members: [field: .string(key)]))
-        }
-        var (keys, place) = ([key.text], 0)
-        while place < keys.count {
-            keys += try await search("process-instances", "parentProcessInstanceKey", keys[place]).map {
-                $0.text("processInstanceKey")
-            }
-            history.messages += try await search("correlated-message-subscriptions", "processInstanceKey", keys[place])
-            history.jobs += try await search("jobs", "processInstanceKey", keys[place])
-            let filter = JSONValue(members: ["processInstanceKey": .string(keys[place])])
-            history.bindings += try await session.all(
-                "/service-bindings/search",
-                root: APIRequest.ownRoot,
-                where: filter
-            )
-            place += 1
-        }
-        history.events = try await events(of: keys, since: history.instance.text("startDate"), session)
-        guard history.events.first?.text("type") == "thalweg.instance.created" else {
+        let instance = try await session.connection.send(request)
+        var histories = try await Histories(of: [instance], from: RemoteHistory(session: session))
+        guard let history = try await histories.take(instance.text("processInstanceKey")) else {
             throw ClientFailure.refused(
                 "The events of process instance \(key) are no longer kept, so it cannot be recorded"
             )
         }
-        for definition in Set(history.events.map { $0.detail("processDefinitionKey") }) where !definition.isEmpty {
-            let xml = try await Tenant(session: session).content(definition, kind: ItemID.process)
-            history.models[definition] = try BPMNParser.parse(xml, resourceName: "model.bpmn", isDeployed: true)
-                .processes
-            if xml.firstRange(of: "now(".utf8) != nil { history.readsClock = true }
-            if xml.firstRange(of: "uuid(".utf8) != nil { history.makesIDs = true }
-        }
-        for event in history.events where event.member("data")?.member("isTruncated") == .bool(true) {
-            let variable = event.detail("variableKey")
-            guard !variable.isEmpty, history.longValues[variable] == nil else { continue }
-            let found = try await session.connection.send(APIRequest(.get, "variables", variable, about: "a variable"))
-            history.longValues[variable] = try JSONParser.parse(Array(found.text("value").utf8))
-        }
         return history
-    }
-
-    private func events(of keys: [String], since start: String, _ session: Session) async throws -> [JSONValue] {
-        var (events, body) = ([JSONValue](), JSONFields(texts: ["after": start]))
-        (body["processInstanceKeys"], body["limit"]) = (.array(keys.map { .string($0) }), .integer(10_000))
-        while true {
-            let request = APIRequest(.post, "events", "read", root: APIRequest.ownRoot, body: body, about: "the events")
-            let page = try await session.connection.send(request)
-            guard page.member("unavailableGroups")?.arrayValue?.isEmpty != false else {
-                throw ClientFailure(
-                    code: .unavailable,
-                    message: "Some events cannot be read now. Check: thalweg status"
-                )
-            }
-            let items = try SearchPage(page).items
-            events += items.filter { !$0.eventType.hasPrefix("timer.") && !$0.eventType.hasPrefix("message.") }
-            let hasEnded = items.contains {
-                $0.text("subject") == key.text && ["instance.completed", "instance.terminated"].contains($0.eventType)
-            }
-            if hasEnded || page.member("hasMore") != .bool(true) { return events }
-            body["after"] = page.member("cursor")
-        }
     }
 }

@@ -10,13 +10,15 @@ final class TestRun {
     private let test: TestCase
     private let bench: TestBench
     let workers: TestWorkers
-    private var sandbox: Sandbox { bench.sandbox }
+    var sandbox: Sandbox { bench.sandbox }
     private var definitionKey = Key(0)
     /// The instance under test; nil until it has started.
     private(set) var root: Key?
     /// What the test is doing, for messages.
     var activity: String { workers.activity ?? stage }
     private var stage = "the start"
+    /// By how many milliseconds a replay is behind its recording.
+    var delay: Int64 = 0
 
     init(_ test: TestCase, on bench: TestBench) {
         (self.test, self.bench, workers) = (test, bench, TestWorkers(test, on: bench))
@@ -48,7 +50,7 @@ final class TestRun {
     }
 
     /// Without a none start event, a timer start event fires at once, and other events are left to the steps.
-    private func start() throws {
+    func start() throws {
         try bench.require(test.subject, among: bench.processes.map(\.model.id), as: "process")
         guard let process = bench.processes.first(where: { $0.model.id == test.subject }) else { return }
         definitionKey = process.definitionKey
@@ -76,7 +78,7 @@ final class TestRun {
     }
 
     /// Runs until only a step could move anything. The back-off of a retry passes by itself.
-    private func settle(until end: GroupTime? = nil) async throws {
+    func settle(until end: GroupTime? = nil) async throws {
         while true {
             try sandbox.runDue()
             root = try root ?? sandbox.all(ProcessInstanceRecord.self).first { $0.definitionKey == definitionKey }?.key
@@ -86,7 +88,7 @@ final class TestRun {
         }
     }
 
-    private func take(_ step: TestStep) async throws {
+    func take(_ step: TestStep) async throws {
         switch step {
         case .reply(let name, let isTask, let position, let reply):
             try workers.give(reply, to: name, isTask: isTask, position: position)

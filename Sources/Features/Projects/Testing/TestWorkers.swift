@@ -22,6 +22,10 @@ final class TestWorkers {
     /// The reply that is being given, for messages.
     private(set) var activity: String?
     var stepsTaken = 0
+    /// Whether only steps answer, as in a rehearsal. No job runs then, not even on files.
+    var isReplaying = false
+    /// What the forms would have objected to in a replay.
+    private(set) var refusals: [Replay.Refusal] = []
     /// How many replies of each name were given.
     private var turns: [String: Int] = [:]
     private var lastTask = Key(0)
@@ -99,7 +103,7 @@ final class TestWorkers {
         }
         if let reply = next(of: jobs, job.names) { return reply }
         // It is a user task too, and is answered as one.
-        if job.type == Self.userTaskType { return .wait }
+        if job.type == Self.userTaskType || isReplaying { return .wait }
         let subject = "The job '\(job.type)' at '\(job.elementID)'"
         if let name {
             let place = test.jobs[name] == nil ? "processes.\(name.drop { $0 != ":" }.dropFirst())" : "jobs.\(name)"
@@ -157,7 +161,9 @@ final class TestWorkers {
             try sandbox.send(.completeUserTask(task.key, variables: VariableDocument(variables), action: nil), by: name)
         }
         switch reply {
-        case .complete(let variables, let name): try complete(with: variables, by: name)
+        case .complete(let variables, let name):
+            if isReplaying { refusals += try refusals(of: variables, for: task) }
+            try complete(with: variables, by: name)
         case .submitForm(let values, let name): try complete(with: submission(of: values, for: task), by: name)
         case .respond, .fail, .throwError, .wait: break
         }
@@ -166,20 +172,39 @@ final class TestWorkers {
 
     /// The variables that the task's form makes of what a person enters.
     private func submission(of values: JSONObject, for task: UserTaskRecord) throws -> JSONObject {
-        guard let schema = try task.formKey.flatMap({ try sandbox.state.rows(ResourceRecord.self).get($0) }) else {
+        guard let form = try form(of: task, entering: values) else {
             throw TestFailure("The user task '\(task.elementID)' has no form file. Answer it with 'variables'.")
         }
-        let form = try Form(schema.content, needsID: false).resolve(
-            variables: try sandbox.variables(visibleFrom: task.elementInstanceKey),
-            entered: values,
-            environment: sandbox.expressionEnvironment
-        )
         let ignored = values.keys.filter { form.variables[$0] == nil }.map {
             "  \($0): there is no such field to fill in"
         }
         let problems = form.violations.map { "  \($0.key): \($0.message)" } + ignored
         guard problems.isEmpty else { throw TestFailure(["The form of '\(task.elementID)' refuses:"] + problems) }
         return form.variables
+    }
+
+    private func refusals(of values: JSONObject, for task: UserTaskRecord) throws -> [Replay.Refusal] {
+        try (try? form(of: task, entering: values))?.violations.map { violation in
+            let name = String(violation.key.prefix { $0 != "." })
+            let value = try values[name] ?? sandbox.variables(visibleFrom: task.elementInstanceKey)[name]
+            return .init(
+                elementID: task.elementID,
+                field: violation.key,
+                message: violation.message,
+                isEmpty: value == nil
+            )
+        } ?? []
+    }
+
+    private func form(of task: UserTaskRecord, entering values: JSONObject) throws -> ResolvedForm? {
+        guard let schema = try task.formKey.flatMap({ try sandbox.state.rows(ResourceRecord.self).get($0) }) else {
+            return nil
+        }
+        return try Form(schema.content, needsID: false).resolve(
+            variables: try sandbox.variables(visibleFrom: task.elementInstanceKey),
+            entered: values,
+            environment: sandbox.expressionEnvironment
+        )
     }
 }
 

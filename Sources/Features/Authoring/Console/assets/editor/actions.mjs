@@ -13,6 +13,7 @@ import { Deployment } from './deployment.mjs';
 import { askForDryRun } from './dry-run.mjs';
 import { fileKey } from './files.mjs';
 import { companionsOf } from './links.mjs';
+import { rehearsalField } from './rehearsal.mjs';
 
 /** @returns {Promise<object>} the version of the draft's process, if it has one, and the `key` that opens the file */
 async function deploy(draft, deployment, { tenantId = draft.tenantId }) {
@@ -46,7 +47,10 @@ function askAboutDeployment(console, draft, formOf) {
     const form = deployment => {
         const files = deployment.files.slice(1).map(file => file.name).join(', ');
         const texts = [t(sentence, { name: draft.id }), files && t('editor.with', { files })];
-        const fields = [!draft.hasTenant && tenantField()];
+        const fields = [
+            !draft.hasTenant && tenantField(),
+            latest && rehearsalField(console, deployment.files, draft.tenantId),
+        ];
         return formOf(deployment, { text: texts.filter(Boolean).join(' '), fields, changes: deployment.changes });
     };
     return askLoaded(console, load, form);

@@ -6,6 +6,7 @@ import { askForm, tenantField } from '../forms.mjs';
 import { currentTenant, mixesTenants } from '../tenants.mjs';
 import { t } from '../text.mjs';
 import { Deployment } from './deployment.mjs';
+import { rehearsalField } from './rehearsal.mjs';
 
 /**
  * @param {any} console whose `local.findings` then has the server's objections
@@ -25,7 +26,7 @@ export async function upload(console, chosen) {
         askForm(console, {
             title: t('editor.deploy'),
             text: chosen.map(file => file.name).join(', '),
-            fields: [tenantField()].flatMap(field => field || []),
+            fields: [tenantField(), rehearsalField(console, deployment.files, tenant)].flatMap(field => field || []),
             changes: deployment.changes,
             consent: t('deploy.consent'),
             send: ({ tenantId = tenant }) => deployment.send(tenantId),

@@ -1,37 +1,15 @@
 import BPMNModel
 import CommandLineClient
-import JSON
-import ProjectTesting
+package import JSON
 import ServiceDescriptions
-
-/// What a server knows of an instance and of those that it called.
-struct InstanceHistory: Sendable {
-    let instance: JSONValue
-    var events: [JSONValue] = []
-    var jobs: [JSONValue] = []
-    var messages: [JSONValue] = []
-    var bindings: [JSONValue] = []
-    /// By definition key.
-    var models: [String: [ProcessModel]] = [:]
-    /// Whether a model calls `now()`, and whether one calls `uuid()`.
-    var readsClock = false
-    var makesIDs = false
-    /// The latest values of variables that were too long for their events, by key.
-    var longValues: [String: JSONValue] = [:]
-}
-
-extension JSONValue {
-    var eventType: String { String(text("type").trimmingPrefix("thalweg.")) }
-    func detail(_ name: String) -> String { member("data")?.text(name) ?? "" }
-}
 
 /// Turns an instance's events into a test. Events say which variables changed, not what a worker returned, so each
 /// answer is rebuilt from the changes that directly follow it.
-struct Recording {
+package struct Recording {
     private let history: InstanceHistory
     private let root: String
     private let jobs: [String: JSONValue]
-    private(set) var warnings: [String] = []
+    package private(set) var warnings: [String] = []
     private var start: JSONValue?
     private var steps: [JSONValue] = []
     /// The time that the test's clock has reached, and whether a timer may have fired since.
@@ -52,7 +30,7 @@ struct Recording {
     /// The log entry in which each signal last arrived.
     private var broadcasts: [String: [Substring]] = [:]
 
-    init(_ history: InstanceHistory) {
+    package init(_ history: InstanceHistory) {
         self.history = history
         correlations = history.messages
         root = history.instance.text("processInstanceKey")
@@ -60,7 +38,7 @@ struct Recording {
         clock = Instant.milliseconds(history.instance.text("startDate")) ?? 0
     }
 
-    mutating func test() -> JSONValue {
+    package mutating func test() -> JSONValue {
         let startElements = readStartElements()
         for place in history.events.indices {
             let count = steps.count
@@ -333,10 +311,9 @@ struct Recording {
     }
 
     private func element(of event: JSONValue) -> Element? {
-        let model = history.models[event.detail("processDefinitionKey")]?.first {
-            $0.id == event.detail("processDefinitionId")
+        history.model(of: event).flatMap { model in
+            model.index(of: event.detail("elementId")).map { model.elements[$0] }
         }
-        return model.flatMap { model in model.index(of: event.detail("elementId")).map { model.elements[$0] } }
     }
 
     private func name(of event: JSONValue) -> String {

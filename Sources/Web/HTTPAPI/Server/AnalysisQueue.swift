@@ -1,13 +1,13 @@
-import HTTPAPI
-
 /// Runs analyses one at a time and off the event loops, which bounds their memory and their share of the processor.
-actor AnalysisQueue {
+package actor AnalysisQueue {
     private static let lengthLimit = 32
 
     private var last: Task<Void, Never>?
     private var length = 0
 
-    func run<Value: Sendable>(_ work: @escaping @Sendable () async throws -> Value) async throws -> Value {
+    package init() {}
+
+    package func run<Value: Sendable>(_ work: @escaping @Sendable () async throws -> Value) async throws -> Value {
         guard length < Self.lengthLimit else {
             throw Problem.tooMany("\(Self.lengthLimit) analyses are waiting on this node. Try again in a moment")
         }
