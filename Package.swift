@@ -552,9 +552,10 @@ let targets: [Target] = [
         named: "ClusterAdminFeature",
         .cold,
         uses: [
-            "AlarmsFeature", "CClusterAdminConsole", "ClusterAdminCommands", "ClusterState", "ClusterTransport",
-            "CommandLineClient", "Comparison", "Console", "FeatureKit", "Gateway", "Health", "HTTPAPI", "HTTPMessages",
-            "Identifiers", "JSON", "Node", "Outcomes", "ProcessEngine", "Records", "StateMachine",
+            "Alarms", "AlarmsFeature", "CClusterAdminConsole", "ClusterAdminCommands", "ClusterState",
+            "ClusterTransport", "CommandLineClient", "CommandParsing", "Comparison", "Console", "DrillsModel",
+            "FeatureKit", "Gateway", "Health", "HTTPAPI", "HTTPMessages", "Identifiers", "JSON", "Lifecycle", "Node",
+            "Outcomes", "ProcessEngine", "Records", "ReplicaCore", "StateMachine",
         ]
     ),
     .library(

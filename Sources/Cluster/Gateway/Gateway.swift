@@ -217,6 +217,8 @@ package struct MemberStatus: Hashable, Sendable {
     /// Its role in each group of instances that it hosts, if there is a placement table; `role` and `roles` then cover
     /// only group 0. Nil if every member hosts every group.
     package var replicas: [GroupID: String]?
+    /// Whether it belongs to the standby site. Other members without a vote are further nodes of the main site.
+    package var isStandby = false
     /// Whether this node is connected to it (true for itself).
     package var isConnected: Bool
     /// The groups it leads.

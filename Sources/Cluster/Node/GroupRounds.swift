@@ -21,6 +21,8 @@ final class GroupRounds {
     private var messages: [RaftMessage] = []
     private var writes: [(loop: GroupLoop, write: LogWrite)] = []
     private var slow: [GroupLoop] = []
+    /// The milliseconds that the last round took, without its syncs: more load does not make those longer.
+    private(set) var worked: Int64 = 0
 
     init(log: any DurableLog, clock: NodeClock, send: @escaping ([RaftMessage]) -> Void) {
         self.log = log
@@ -48,7 +50,10 @@ final class GroupRounds {
     ///
     /// - Returns: the groups that were removed, so that other threads can finish their slow steps.
     func run() -> [GroupLoop] {
-        var begin = clock.now
+        let start = clock.now
+        var begin = start
+        worked = 0
+        defer { worked += clock.now - start }
         let due = schedule.takeDue(now: begin)
         isShared = due.count > 1
         for group in due {
@@ -93,7 +98,9 @@ final class GroupRounds {
             if !messages.isEmpty { transmit(exchange(&messages, with: [])) }
             guard !writes.isEmpty else { return }
             let written = exchange(&writes, with: [])
+            let begin = clock.now
             let failures = Self.append(written.map { $0.write }) { try log.append($0) }
+            worked -= clock.now - begin
             for (part, failure) in zip(written, failures) {
                 follow(part.loop.wrote(failure: failure, send: send), of: part.loop)
             }

@@ -21,6 +21,8 @@ final class GroupThread: GroupWaker {
 
     private static let longestSleep: Int64 = 60_000
 
+    /// The sum of `GroupRounds.worked`.
+    let worked = Atomic<Int64>(0)
     private let name: String
     private let clock: NodeClock
     private let news = Mutex(ThreadInbox())
@@ -81,6 +83,7 @@ final class GroupThread: GroupWaker {
                     notify { $0.arriving.append(loop) }
                 }
             }
+            worked.add(rounds.worked, ordering: .relaxed)
         }
     }
 

@@ -45,6 +45,11 @@ final class GroupThreads: Sendable {
         threads[assignment.withLock { $0.assign(loop.group) }].add(loop, log: log, send: send)
     }
 
+    /// For how long the thread of a group has stepped its groups; nil unless it runs here.
+    func workedMilliseconds(of group: GroupID) -> Int64? {
+        assignment.withLock { $0.thread(of: group) }.map { threads[$0].worked.load(ordering: .relaxed) }
+    }
+
     /// Waits until no thread has the group any more.
     func remove(_ group: GroupID) {
         guard let number = assignment.withLock({ $0.release(group) }) else { return }

@@ -66,7 +66,9 @@ struct NodeParts: Sendable {
             clockMonitor: ClockMonitor(base, right: right)
         )
         let features = base.configuration.installation.features
-        let builtIn: [any NodeService] = [context.clockMonitor, HoldService(base), HistoryService(base)]
+        let builtIn: [any NodeService] = [
+            context.clockMonitor, HoldService(base), HistoryService(base), GrowthAnswers(base),
+        ]
         let services = try builtIn + features.compactMap { try $0.nodeService(on: context) }
         let cluster = try settings.map { try ClusterParts($0, context, services) }
         let connections = Self.connections(base, cluster, right, services)

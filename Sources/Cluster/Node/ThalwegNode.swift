@@ -156,6 +156,10 @@ package final class ThalwegNode: Sendable {
     /// Whether it is a single server, and no member of a cluster.
     package var isSingle: Bool { parts.cluster == nil }
 
+    package var featureLevel: UInt64 { UInt64(parts.base.groups.clusterLevel.rawValue) }
+
+    package var growthKeeper: GrowthKeeper { GrowthKeeper(parts.base, administration) }
+
     /// Sets the client port, once it is bound.
     package func setPort(_ number: Int) { port.set(number) }
 

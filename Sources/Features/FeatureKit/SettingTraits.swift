@@ -35,7 +35,10 @@ package struct SettingTraits: Sendable {
     package var deletes: String?
     /// For a secret: how the names of the settings begin that must not be used without it.
     package var family: String?
+    /// Whether a running node follows a change.
+    package var isLive = false
 
+    package static let live = SettingTraits(agreement: .site, isLive: true)
     package static let plain = SettingTraits()
     package static let agreed = SettingTraits(agreement: .all)
     package static let agreedInSite = SettingTraits(agreement: .site)

@@ -22,6 +22,8 @@ struct NodeSimulationOptions: Sendable {
     var instanceGroups = 1
     /// How many of them are added during the run.
     var addedGroups = 0
+    /// Whether `GroupGrowth` decides when to add them, in a cluster of five.
+    var growsByLoad = false
     var faultyTime = 12_000
     /// The fault-free time within which everything must settle.
     var healingTime = 60_000
@@ -102,6 +104,9 @@ struct NodeSimulationOptions: Sendable {
         self.compressesEvents = Self.isChosen(seed, by: 0x0DE5_0000_2517_0004)
         let isAlone = Self.isChosen(seed, by: 0x0DE5_0000_A10E_008C)
         self.addedGroups = scenario.addedGroups ?? 0
+        // Low seeds keep the course that tests know.
+        self.growsByLoad = self.addedGroups > 0 && seed > 1_000 && !seed.isMultiple(of: 2)
+        if self.growsByLoad { self.founders = 5 }
         // A single server cannot add groups.
         if isAlone, !scenario.disabledFaults.contains(.alone), self.addedGroups == 0 { self.beAlone() }
         if Self.isChosen(seed, by: 0x0DE5_0000_A1A2_0246) || self.has(.stopsWithoutProbes) {
@@ -257,6 +262,8 @@ extension FaultKind {
     static let remoteMessage = Self("remote-message")
     /// All added groups serve and have their slots; not a fault, but counted like one.
     static let groupsAdded = Self("groups-added")
+    /// The load has called for more groups; not a fault, but counted like one.
+    static let grownByLoad = Self("grown-by-load")
     /// A search over all groups was checked; not a fault, but counted like one.
     static let search = Self("search")
     /// It has found an instance in an added group; not a fault, but counted like one.

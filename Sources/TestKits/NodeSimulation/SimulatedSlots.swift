@@ -122,6 +122,7 @@ final class SimulatedSlots {
 
     /// The table as the operator wants it; nil if no change is needed.
     private func afterOperator(_ survey: PlacementSurvey) -> PlacementTable? {
+        guard !self.world.growth.awaitsLoad else { return nil }
         var next = survey.table
         let serving = GroupCounts.groups(next.counts.serving)
         if let drain = self.drain, drain.time <= self.world.now, serving.contains(drain.group),

@@ -1,5 +1,6 @@
 import AlarmsFeature
 import Authentication
+import ClusterAdminFeature
 import CommandParsing
 import FileStores
 import IdentityFeature
@@ -79,6 +80,7 @@ extension ServeCommand: LayeredArguments {
             _ = (try command.retentionDuration(), try command.historyBytes(), try command.budget())
             _ = try command.backups.settings(data: command.data, jobFolders: command.runner.settings.folderPaths)
             _ = try command.ldap.directory(hasLogin: command.login.auth)
+            try command.growth.validate()
             if isComplete { try command.access.check(host: command.host, login: command.login) }
             if layers.values["alarms"]?.entry != nil { try command.alarms.checkShared() }
             return command
@@ -90,6 +92,7 @@ extension ServeCommand: LayeredArguments {
     /// Checks the values that depend on no other option, file or setting, before `cluster setup` remembers them.
     func checkValues() throws {
         _ = (try retentionDuration(), try historyBytes())
+        try growth.validate()
         guard Logger.Level(rawValue: logLevel) != nil else {
             throw ValidationError("--log-level takes a level like 'info' or 'warning', not '\(logLevel)'.")
         }
@@ -128,12 +131,14 @@ extension ServeCommand: LayeredArguments {
 
     func settingsHost() -> SettingsHost? {
         settings.map { start in
-            SettingsHost(start, tryServices: Self.tryServices) { [data] layers in
+            var host = SettingsHost(start, tryServices: Self.tryServices) { [data] layers in
                 try Self.requireProtection(by: layers, data: data)
                 let opened = try Self.open(layers, data: data)
                 _ = try Self.checked(opened, layers)
                 return opened
             }
+            host.applyLive = { try Self.filled(with: $0.words).growth.apply(to: $1) }
+            return host
         }
     }
 

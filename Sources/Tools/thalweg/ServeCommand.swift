@@ -1,6 +1,7 @@
 import AlarmsFeature
 import Authentication
 import ClusterAdminCommands
+import ClusterAdminFeature
 import CommandLineClient
 import CommandParsing
 import DrillsFeature
@@ -228,6 +229,8 @@ struct ServeCommand: AsyncParsableCommand {
     @OptionGroup(title: "Directory") var ldap: DirectoryOptions
 
     @OptionGroup(title: "FTPS") var ftps: FTPSOptions
+
+    @OptionGroup(title: "Growth") var growth: GrowthOptions
 
     @OptionGroup(title: "gRPC") var grpc: GRPCOptions
 

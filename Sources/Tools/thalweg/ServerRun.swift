@@ -96,7 +96,7 @@ struct ServerRun {
         var services: [(any Service)?] = [
             LastAuditEntries(gate: gate), server, options.grpc.service(beside: server, logger: logger),
             Reload(node: node, tls: api.tls, certificate: options.access.tlsCert, logger: logger),
-            LeadershipHandover(node: node), DrillKeeper(node: node, logger: logger),
+            LeadershipHandover(node: node), DrillKeeper(node: node, logger: logger), GrowthService(node: node),
             LoginUpkeep(node: node, gate: gate, logger: logger),
             ftps.map { FTPSServer($0, backend: server.backend) },
             options.plugins.watcher(backend: server.backend, logger: logger),

@@ -109,7 +109,7 @@ private func view(_ members: [(Int, String, Bool, Int?)], status: String = statu
         var view = ClusterView(address: "http://h:1", status: .null, members: members)
         view.placement = try JSONText.parse(Array(#"{"isSettled":true,"replicationFactor":\#(replicas)}"#.utf8))
 
-        let isAdvised = view.lossLines.contains { $0.hasSuffix("groups balance --replicas 5") }
+        let isAdvised = view.lossLines.contains { $0.hasSuffix("settings set survive-failures 2") }
 
         #expect(view.survivableLosses == losses)
         #expect(isAdvised == (replicas == 3 && losses != nil))

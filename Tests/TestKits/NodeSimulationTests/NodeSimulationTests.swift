@@ -85,6 +85,17 @@ import Tiers
         }
     }
 
+    @Test(arguments: Tier.cases([1_001], long: [1_003, 1_005, 1_007]) as [UInt64])
+    func `a cluster of five adds groups by itself under faults`(seed: UInt64) {
+        var options = ScenarioOptions()
+        (options.groups, options.addedGroups, options.faultyTime) = (3, 2, 2_000)
+
+        let report = NodeScenario().run(seed: seed, options: options)
+
+        #expect(report.violations == [])
+        #expect(report.faults[FaultKind("grown-by-load")] == 1 && report.faults[FaultKind("groups-added")] == 1)
+    }
+
     @Test func `wrong dates neither lead nor expire anything, and corrections are followed`() {
         let report = NodeScenario().run(seed: 1_018, options: ScenarioOptions())
 

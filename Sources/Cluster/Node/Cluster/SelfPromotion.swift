@@ -5,11 +5,21 @@ import Logs
 import Outcomes
 import RaftCore
 import ReplicaCore
+import Synchronization
 
 /// Requests the promotion of joined nodes to voters, so that the operator need not wait for them to catch up.
 package enum SelfPromotion {
     /// This file exists until the nodes are voters. It lists them, or is empty for the folder's own node.
     static let fileName = "promote"
+    /// In place of a list: the folder's node gets a vote only if the cluster needs one.
+    private static let ifNeeded = "if-needed"
+
+    /// Marks a folder that was just formatted, whose node is to get the role that the cluster chooses.
+    package static func requestRole(folder: String) throws {
+        try DataFolder.writeDurably(ifNeeded, to: fileName, in: folder)
+    }
+
+    static func asksForRole(in folder: String) -> Bool { DataFolder.readText("\(folder)/\(fileName)") == ifNeeded }
 
     /// Marks a folder that was just formatted.
     package static func request(folder: String) throws { try request([], folder: folder) }
@@ -22,6 +32,11 @@ package enum SelfPromotion {
     static func run(folder: DataFolder, administration: NodeAdministration, logger: Logger) async {
         let path = "\(folder.path)/\(fileName)"
         guard access(path, F_OK) == 0 else { return }
+        defer { administration.groups.placement.isJoining.store(false, ordering: .relaxed) }
+        if asksForRole(in: folder.path), await awaitRole(administration) {
+            unlink(path)
+            return logger.notice("caught up and joined the main site")
+        }
         let listed = DataFolder.readText(path)?.split(separator: " ").compactMap { UInt64($0) } ?? []
         var open = listed.isEmpty ? [administration.node] : listed.map { NodeID($0) }
         while !open.isEmpty, (try? await Task.sleep(for: .milliseconds(500))) != nil {
@@ -30,7 +45,7 @@ package enum SelfPromotion {
                 // Without a vote here, there has been a switch-over, and the listed nodes are the standby again.
                 let isWanted = members.allMembers.contains(node) && members.voters.contains(administration.node)
                 if node == administration.node || members.allMembers.isEmpty || isWanted {
-                    let outcome = await administration.change(.promote(node: node.rawValue), timeout: .seconds(10))
+                    let outcome = await administration.apply(.promote(node: node.rawValue), timeout: .seconds(10))
                     guard outcome == .done else { continue }
                     logger.notice("caught up and promoted to voter", metadata: ["node": "\(node)"])
                 }
@@ -39,5 +54,26 @@ package enum SelfPromotion {
                 if open.isEmpty { unlink(path) } else { try? request(open, folder: folder.path) }
             }
         }
+    }
+
+    /// Waits for `GrowthKeeper`.
+    ///
+    /// - Returns: false if the cluster's feature level is too low for that, or the task is cancelled.
+    private static func awaitRole(_ administration: NodeAdministration) async -> Bool {
+        let (groups, node) = (administration.groups, administration.node)
+        while (try? await Task.sleep(for: .milliseconds(100))) != nil {
+            let members = groups.membership.configuration
+            guard members.allMembers.contains(node), !members.isJoint else { continue }
+            guard groups.clusterLevel >= GrowthKeeper.level else { return false }
+            guard groups.placement.isInUse else {
+                if groups.all.allSatisfy({ $0.topology.members.voters.contains(node) }) { return true }
+                continue
+            }
+            guard let survey = groups.survey, survey.isCurrent, !survey.table.standby.contains(node),
+                let wanted = administration.voterPlanner?.wanted
+            else { continue }
+            if members.voters.contains(node) || members.voters.count >= wanted { return true }
+        }
+        return false
     }
 }

@@ -60,8 +60,10 @@ package struct NodeContext: Sendable {
     /// Including this node; empty for a single server.
     package var members: [NodeID] { link == nil ? [] : Array(groups.membership.configuration.allMembers) }
     package var isVoter: Bool { groups.membership.configuration.voters.contains(node) }
-    /// Whether some member has no vote, as those of a standby site.
-    package var hasLearners: Bool { !groups.membership.configuration.learners.isEmpty }
+    /// Whether some member may belong to a standby site.
+    package var hasStandby: Bool {
+        !(groups.placement.table?.standby.isEmpty ?? groups.membership.configuration.learners.isEmpty)
+    }
     /// The standby nodes that should follow a group; nil if all its learners are there to stay.
     package func standbyNodes(of group: GroupID) -> [NodeID]? {
         guard group != .cluster, let table = groups.placement.table else { return nil }

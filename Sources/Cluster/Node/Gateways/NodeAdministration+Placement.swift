@@ -81,9 +81,12 @@ extension NodeAdministration {
         let deadline = ContinuousClock.now + timeout
         if case .switchOver = change { await catchUpWithCluster(until: min(deadline, .now + .seconds(5))) }
         if let refusal = refusal(ofStandbyChange: change) { return refusal }
+        if case .balance(let factor?, _) = change, let refusal = refusal(ofVoters: factor, isExact: true) {
+            return refusal
+        }
         if case .switchOver(let sites) = change { return await switchOver(to: sites, until: deadline) }
         if case .addStandby(let added) = change {
-            // With one group, every learner follows it.
+            // Without a placement table, every learner follows the one group.
             guard groups.placement.isInUse else { return .done }
             // A follower hears of a new member a moment after the leader.
             _ = await wait(until: min(deadline, .now + .seconds(5))) { $0.members.contains(added) }
@@ -117,18 +120,14 @@ extension NodeAdministration {
     ) async -> RequestOutcome {
         guard case .grow(let total) = change, total > 1 else {
             return .impossible(
-                reason: "every group of instances is on every member; add more with 'thalweg cluster groups add' first"
+                reason: "every group of instances is on every member; add a fourth node or a group first"
             )
         }
         let learners = groups.membership.configuration.learners
         let members = groups.membership.configuration.allMembers
-        guard members.allSatisfy(reach.includes), var table = groups.presentPlacement else {
+        guard members.allSatisfy(reach.includes), let table = groups.firstPlacement(standby: Set(learners)) else {
             return .impossible(reason: "all nodes must run while groups are added; see 'thalweg cluster status'")
         }
-        // An operator who chose five voters wants to survive the loss of two.
-        if table.rows[0].voters.count >= 5 { table.replicationFactor = 5 }
-        table.standby = Set(learners)
-        for place in table.rows.indices { table.rows[place].learners = Array(learners.prefix(table.replicationFactor)) }
         let outcome = await groups.store(table, timeout: .seconds(10))
         guard outcome == .done || outcome.isOutdated else { return outcome }
         _ = await wait(until: deadline) { members.allSatisfy($0.directory.isPresent) }

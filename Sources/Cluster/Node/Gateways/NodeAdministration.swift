@@ -46,6 +46,7 @@ package struct NodeAdministration: ClusterAdministration {
                 }
             }
             if groups.placement.isInUse { place(node, &status) }
+            status.isStandby = groups.placement.table?.standby.contains(node) ?? (status.role == "learner")
             let labels = link?.sites.labels[node]
             (status.site, status.electionPriority) = (labels?.site, labels?.priority)
             let offset = links.first { $0.node == node }?.clockOffsetMicroseconds
@@ -90,6 +91,17 @@ package struct NodeAdministration: ClusterAdministration {
     package func beginComparison(_ request: ComparisonRequest) async -> RequestOutcome { comparisons.begin(request) }
 
     package func change(_ change: ClusterChange, timeout: Duration) async -> RequestOutcome {
+        let voters = groups.membership.configuration.voters
+        if case .promote(let node) = change, !voters.contains(NodeID(node)),
+            let refusal = refusal(ofVoters: voters.count + 1)
+        {
+            return refusal
+        }
+        return await apply(change, timeout: timeout)
+    }
+
+    /// The same, whatever the setting `survive-failures` says.
+    func apply(_ change: ClusterChange, timeout: Duration) async -> RequestOutcome {
         guard link != nil else {
             return .impossible(reason: "this server runs alone; let other nodes in with 'thalweg cluster open' first")
         }
@@ -107,6 +119,8 @@ package struct NodeAdministration: ClusterAdministration {
                 guard let reason = await service.obstacle(toRemoving: node, timeout: timeout / 2) else { continue }
                 return .tooEarly(reason: reason)
             }
+            let passing = await passOnVote(of: node, timeout: timeout / 2)
+            guard passing == .done else { return passing }
         }
         // With a placement table, the other groups follow it.
         let runners = isPlaced ? [groups.cluster] : groups.all

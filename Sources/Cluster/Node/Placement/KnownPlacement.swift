@@ -13,6 +13,10 @@ final class KnownPlacement: Sendable {
     let copies = Mutex<[GroupID: CopyProgress]>([:])
     /// The group count stored in the data folder, which this node searches at least after a restart.
     let keptCount: Atomic<Int>
+    /// From this node's copy of the settings.
+    let policy = Mutex(GrowthPolicy())
+    /// Whether this node waits for the leader of group 0 to give it its role.
+    let isJoining = Atomic<Bool>(false)
     private let visible: Atomic<Int>
     private let stored = Mutex<PlacementTable?>(nil)
     private let storedSlots = Mutex<SlotTable?>(nil)
@@ -37,7 +41,7 @@ final class KnownPlacement: Sendable {
     var slotMoveSource: GroupID? { stored.withLock { $0?.slotMove?.run.group } }
     /// How many groups may have instances.
     var visibleCount: Int { visible.load(ordering: .relaxed) }
-    /// False for a cluster with one group of instances, which is on every member.
+    /// False while one group of instances is on every member.
     var isInUse: Bool { visibleCount > 1 || table != nil }
 
     /// Whether per-group background work has to be throttled.

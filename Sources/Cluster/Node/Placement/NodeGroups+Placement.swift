@@ -35,6 +35,17 @@ extension NodeGroups {
         return voters.contains { $0.isEmpty } ? nil : PlacementTable(voters: voters)
     }
 
+    /// The first table of a cluster whose one group has been on every member.
+    func firstPlacement(standby: Set<NodeID>) -> PlacementTable? {
+        guard var table = presentPlacement else { return nil }
+        // An operator who chose five voters wants to survive the loss of two.
+        if table.rows[0].voters.count >= 5 { table.replicationFactor = 5 }
+        table.standby = standby
+        let learners = Array(standby.sorted().prefix(table.replicationFactor))
+        for place in table.rows.indices { table.rows[place].learners = learners }
+        return table
+    }
+
     /// Stores a table in group 0 as the successor of the version that it was derived from.
     func store(_ table: PlacementTable, timeout: Duration) async -> RequestOutcome {
         let layout = ClusterLayoutRecord(version: table.version + 1, counts: table.counts, content: table.content)

@@ -5,7 +5,7 @@ import ReplicaCore
 import Synchronization
 
 /// Exchanges reports on which groups each node leads, and routes requests for remote groups to their leaders. Never
-/// blocks, and is inactive in a cluster with one group of instances.
+/// blocks, and is inactive while one group of instances is on every member.
 final class ReportExchange: Sendable {
     /// Milliseconds between two reports; twice as many with many groups.
     private static let interval: Int64 = 500

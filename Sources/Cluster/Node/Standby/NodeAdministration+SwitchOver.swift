@@ -60,7 +60,7 @@ extension NodeAdministration {
             guard outcome == .done else { return outcome }
         }
         // An interrupted switch-over may have promoted only some.
-        let chosen = StandbySite.voters(among: present + target.subtracting(present).sorted())
+        let chosen = groups.voters(among: present + target.subtracting(present).sorted())
         let voters = Set(present + chosen).sorted()
         while ContinuousClock.now < deadline, !Task.isCancelled {
             let unplaced = groups.placement.isInUse ? [groups.cluster] : groups.all.reversed()
@@ -136,7 +136,12 @@ enum StandbySite {
         let (named, unnamed) = (all.filter { site($0) == name }, all.filter { site($0) == nil })
         return named.isEmpty && name == "main" && unnamed.count < all.count ? unnamed : named
     }
+}
 
-    /// The nodes that get the votes of the groups that every member holds: three, or five if there are as many.
-    static func voters(among nodes: [NodeID]) -> [NodeID] { Array(nodes.prefix(nodes.count >= 5 ? 5 : 3)) }
+extension NodeGroups {
+    /// The nodes of a new main site that get the votes of the groups that every member holds: three, or five if there
+    /// are as many and the cluster is not set to survive only one failure.
+    func voters(among nodes: [NodeID]) -> [NodeID] {
+        Array(nodes.prefix(nodes.count >= 5 && placement.policy.withLock({ $0.failures }) != 1 ? 5 : 3))
+    }
 }

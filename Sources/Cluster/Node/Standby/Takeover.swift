@@ -149,7 +149,7 @@ package enum Takeover {
         }
         var report = try addingSilence(to: result, base)
         let live = replicas.nodes.filter(standby.contains)
-        let voters = StandbySite.voters(among: live + standby.sorted().filter { !live.contains($0) })
+        let voters = base.groups.voters(among: live + standby.sorted().filter { !live.contains($0) })
         if voters.count > 1 { try SelfPromotion.request(Array(voters.dropFirst()), folder: path) }
         report.set("data", .string(folder))
         report.set("epoch", .int(founder.epoch))

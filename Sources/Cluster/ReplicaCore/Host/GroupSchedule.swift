@@ -106,6 +106,8 @@ package struct ThreadAssignment: Sendable {
         return thread
     }
 
+    package func thread(of group: GroupID) -> Int? { threads[group] }
+
     /// - Returns: the thread that the group had.
     package mutating func release(_ group: GroupID) -> Int? {
         guard let thread = threads.removeValue(forKey: group) else { return nil }

@@ -33,6 +33,7 @@ package enum AlarmKind: String, CaseIterable, Sendable {
     case holdUnsaved = "hold-unsaved"
     case takeover
     case workSetAside = "work-set-aside"
+    case groupsAdded = "groups-added"
     case incidents
     case timersOverdue = "timers-overdue"
     case schedulesOverdue = "schedules-overdue"
@@ -70,6 +71,7 @@ package enum AlarmKind: String, CaseIterable, Sendable {
         case .oldCopy, .drillFailed, .takeover, .workSetAside: 0
         case .otherHistory: 0
         case .backupsGone: 2_000
+        case .groupsAdded: 0
         case .quorumLost, .incidents, .held, .holdUnsaved: 2_000
         case .schedulesOverdue, .runsMissed, .runFailed, .subscriptionLag, .subscriptionFailing: 2_000
         case .runsSkipped, .runOverdue, .runSlow, .homeMoved: 2_000
@@ -124,6 +126,7 @@ package enum AlarmKind: String, CaseIterable, Sendable {
         case .holdUnsaved: "Repair the node's disk, and do not restart the node until this alarm has cleared."
         case .takeover: "Send clients to the new site, and keep them away from the old one."
         case .workSetAside: "Submit that work again where needed, then acknowledge the alarm, which clears it."
+        case .groupsAdded: "Nothing. 'thalweg cluster plan' shows how the work moves to the other nodes."
         case .incidents: "Run 'thalweg incidents', fix the cause, then 'thalweg resolve'."
         case .timersOverdue: "Run 'thalweg top' and check whether the leader is overloaded."
         case .schedulesOverdue: "Run 'thalweg schedules' and look for broken ones; else check the leader's load."

@@ -154,7 +154,7 @@ extension AlarmKind {
     /// Whether the alarm's source names a tenant, or something that a tenant has named.
     fileprivate var namesTenant: Bool {
         switch self {
-        case .recoveryKitStale, .shareUnavailable: false
+        case .recoveryKitStale, .shareUnavailable, .groupsAdded: false
         case .process, .taskMail, .jobsUnattended, .runFailed, .subscriptionLag, .subscriptionFailing: true
         case .runsSkipped, .runOverdue, .runSlow, .runsWaiting, .deadLetters: true
         case .held, .holdUnsaved, .homeMoved, .drillFailed: false

@@ -32,7 +32,7 @@ enum AdministrationRoutes {
         "nodeId electionPriority?": .integer, "address role site?": .text, "votesIn? leads": [.integer],
         "groups": [["group": .integer, "role": .text]], "isConnected": .boolean, "lag": [["group entries": .integer]],
         "clockOffsetMilliseconds": .integer.orNull, "health?": .words(["healthy", "unknown", "behind", "down"]),
-        "healthReason?": .text,
+        "healthReason?": .text, "isStandby?": .boolean,
     ]
 
     static let routes: [Route] = [
@@ -159,6 +159,7 @@ enum AdministrationRoutes {
                 writer.beginArray()
                 for group in replicas.keys.sorted() where replicas[group] == "voter" { writer.int(group.rawValue) }
                 writer.endArray()
+                writer.member("isStandby", member.isStandby)
             }
             if let site = member.site { writer.member("site", site) }
             if let priority = member.electionPriority { writer.member("electionPriority", priority) }

@@ -193,7 +193,7 @@ struct ClusterRemoveCommand: AsyncParsableCommand {
         discussion: """
             Use this for a lost or retired node. Its id and data folder cannot be used again: a replacement joins with \
             a new id. A leader transfers leadership first. A removal that would leave too few connected voters is \
-            rejected. With several groups, the command waits until the node's replicas have moved to other nodes. If \
+            rejected. The command waits until the node's replicas and its vote have moved to other nodes. If \
             you interrupt it, repeat it, or cancel the removal with "thalweg cluster groups drain --undo".
 
             Example:

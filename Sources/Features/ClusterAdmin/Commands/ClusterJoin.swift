@@ -48,15 +48,13 @@ extension CommonOptions {
                 view = try await session.clusterView()
             }
             var members = try Self.checked(request, view, at: session.connection.address.base)
-            // A cluster with one group does not tell standby nodes from other learners.
-            let isPlacedStandby = request.isStandby && Self.instanceGroups(view) > 1
             try await Self.removeReplaced(by: request, from: &members, session)
             if !members.contains(where: { $0.node == node.number && $0.role == "learner" }) {
                 _ = try await session.withProgress({ "asking the cluster to add node \(node)" }) {
                     try await session.connection.send(.addMember(node, address: request.address))
                 }
             }
-            if isPlacedStandby {
+            if request.isStandby {
                 var body = JSONFields()
                 body["nodeId"] = .integer(node.number)
                 _ = try await session.connection.send(.changePlacement("standby", body))
@@ -85,7 +83,7 @@ extension CommonOptions {
     private static func learnerText(_ request: ClusterJoin, _ view: ClusterView, start: String, at server: String)
         -> String
     {
-        let getsVotes = instanceGroups(view) > 1 && !request.isStandby
+        let getsVotes = view.members.contains { !$0.placedVotes.isEmpty } && !request.isStandby
         let replicas = getsVotes ? " in group 0; it will be given voting replicas of other groups" : ""
         let text = "node \(request.node) is a learner now\(replicas). Start it with: \(start)"
         guard !request.isStandby, request.replaces.isEmpty else { return text }

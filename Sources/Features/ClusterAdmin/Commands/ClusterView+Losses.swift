@@ -29,14 +29,13 @@ extension ClusterView {
         return ["  survives the loss of \(what)"] + replicaAdvice
     }
 
-    /// With several groups, more nodes alone add no safety.
+    /// More nodes alone add no safety.
     private var replicaAdvice: [String] {
-        let hosts = members.count { $0.hasVote || !$0.placedVotes.isEmpty }
+        let hosts = members.count { $0.hasVote || $0.isAtMainSite || !$0.placedVotes.isEmpty }
         guard hosts >= 5, placement?.member("replicationFactor")?.integerValue == 3 else { return [] }
-        let promotion = members.count(where: \.hasVote) < 5 ? "promote nodes until five vote, and " : ""
         return [
-            "  each group has 3 replicas on the \(hosts) nodes; to survive 2 losses, \(promotion)run: "
-                + "thalweg cluster groups balance --replicas 5"
+            "  each group has 3 replicas on the \(hosts) nodes; to survive 2 losses, run: "
+                + "thalweg settings set survive-failures 2"
         ]
     }
 }

@@ -11,7 +11,7 @@ extension ClusterView {
             let electorates = groups.map { group in members.filter { votes($0).contains(group) } }
             let isVital = electorates.contains { all in all.count { $0.site == site } * 2 >= all.count }
             let meaning =
-                if groups.isEmpty {
+                if groups.isEmpty, !nodes.contains(where: \.isAtMainSite) {
                     "standby without a vote"
                 } else {
                     isVital ? "no majority without it" : "the other sites are a majority"

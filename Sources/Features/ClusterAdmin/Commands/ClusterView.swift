@@ -12,6 +12,8 @@ struct ClusterView: Equatable, Sendable {
         let site: String
         /// The groups in which the placement table has given it a vote.
         let placedVotes: [Int]
+        /// Whether the placement table has it at the main site, perhaps without any vote.
+        let isAtMainSite: Bool
         let isConnected: Bool
         /// `healthy`, `unknown`, `behind` or `down`; empty if the server does not report it.
         let health: String
@@ -38,6 +40,7 @@ struct ClusterView: Equatable, Sendable {
             role = TerminalText.sanitized(value.text("role"))
             site = TerminalText.sanitized(value.text("site"))
             placedVotes = (value.member("votesIn")?.arrayValue ?? []).compactMap(\.integerValue)
+            isAtMainSite = value.member("isStandby")?.boolValue == false
             isConnected = value.member("isConnected")?.boolValue ?? false
             health = value.text("health")
             leads = (value.member("leads")?.arrayValue ?? []).compactMap(\.integerValue)

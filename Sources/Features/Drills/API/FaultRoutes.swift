@@ -127,8 +127,8 @@ enum FaultRoutes {
     /// The sites that have the votes now, one a line.
     private static func homeSites(_ picture: ClusterHealth) throws(Problem) -> String {
         let sites = picture.voters.map(\.member.site)
-        let standby = picture.nodes.filter { !$0.member.isVoter }.map(\.member.site)
-        guard !standby.isEmpty, !(sites + standby).contains(nil), Set(sites).isDisjoint(with: standby) else {
+        let all = Set(picture.nodes.map(\.member.site))
+        guard !all.contains(nil), !all.isSubset(of: sites) else {
             throw refusal("A switch-over needs '--site' on every node, and a site that has only standby nodes")
         }
         return Set(sites.compactMap { $0 }).sorted().joined(separator: "\n")

@@ -115,7 +115,7 @@ struct LakePump {
     private mutating func inspect(_ writer: LakeWriter) async throws {
         let (start, isThorough) = (ContinuousClock.now, ContinuousClock.now >= inspectionDue)
         // A site with nothing to commit would never notice that another has taken over. Opening again tells.
-        if isThorough, service.node.hasLearners,
+        if isThorough, service.node.hasStandby,
             try await queue.run({ try Journal(store: writer.settings.store).hasEntry(after: writer.entry.number) })
         {
             throw StoreFailure("Another node has continued the lake. Try again")

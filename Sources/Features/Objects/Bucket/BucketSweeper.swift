@@ -65,7 +65,7 @@ final class BucketSweeper: Sendable {
         repeat {
             // `watch` reports a bucket that cannot be read.
             try? await store.lookForTakeover()
-        } while (try? await Task.sleep(for: .seconds(base.hasLearners ? 5 : 60))) != nil
+        } while (try? await Task.sleep(for: .seconds(base.hasStandby ? 5 : 60))) != nil
     }
 
     func run() async {

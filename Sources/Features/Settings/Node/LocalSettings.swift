@@ -37,6 +37,7 @@ final class LocalSettings: Sendable {
         layers.retentions = layers.nextRetentions
         layers.protections = layers.protections.adding(Protections(layers.words))
         state = Mutex(State(layers: layers, inForce: inForce, awaitsCopy: host.start.awaitsCopy))
+        try? host.applyLive?(host.start.opened, node)
         // A node must start on a full disk, because that is how it is freed.
         adopt(layers.stored)
     }
@@ -172,6 +173,10 @@ final class LocalSettings: Sendable {
     private func reloadFiles(from opened: OpenedOptions, _ layers: OptionLayers) throws {
         let (inForce, reload) = state.withLock { ($0.inForce, $0.reload) }
         let values = layers.values
+        try host.applyLive?(opened, node)
+        for declaration in layers.declarations where declaration.traits.isLive {
+            state.withLock { $0.inForce[declaration.name] = values[declaration.name] }
+        }
         // After a rotation of the secrets key, the same content has another ciphertext.
         for (name, content) in host.start.opened.contents where layers[name]?.traits.blank == nil {
             if opened.contents[name] == content { state.withLock { $0.inForce[name] = values[name] } }

@@ -12,6 +12,8 @@ package struct SettingsHost: Sendable {
     /// Throws a message unless the server could start with these layers.
     let check: @Sendable (OptionLayers) throws -> OpenedOptions
     let tryServices: ServiceTrial
+    /// Puts those options in force that a running node follows.
+    package var applyLive: (@Sendable (OpenedOptions, NodeContext) throws -> Void)?
 
     /// Uses the outside services that the named settings concern, and changes nothing in them.
     package typealias ServiceTrial = @Sendable (OpenedOptions, [String], inout SettingsTrial) async throws -> Void

@@ -123,8 +123,7 @@ enum JoinRoutes {
                 "The machine of node \(lost) still has \($0.description). If it may be in wrong hands: \($0.remedy)"
             }
         }
-        // With one group, a standby node is a learner like any other.
-        try await enter(newcomer, as: node, among: members, isPlacedStandby: newcomer.isStandby && groups > 1, call)
+        try await enter(newcomer, as: node, among: members, call)
         var welcome = Welcome(
             nodeID: node,
             members: members.filter { !newcomer.replaces.contains($0.node) }.map { "\($0.node)=\($0.address)" },
@@ -148,7 +147,6 @@ enum JoinRoutes {
         _ newcomer: Newcomer,
         as node: UInt64,
         among members: [MemberStatus],
-        isPlacedStandby: Bool,
         _ call: Call
     ) async throws {
         let administration = call.backend.administration
@@ -167,7 +165,7 @@ enum JoinRoutes {
         if members.first(where: { $0.node == node })?.role ?? "none" == "none" {
             try check(await administration.change(.addLearner(node: node, address: newcomer.address), timeout: timeout))
         }
-        if isPlacedStandby {
+        if newcomer.isStandby {
             try check(await administration.changePlacement(.addStandby(NodeID(node)), timeout: timeout))
         }
     }
@@ -215,8 +213,8 @@ private struct Newcomer {
                 return "Node \(node) is not a member. Check the id with 'thalweg cluster members'"
             }
             if member.isConnected { return Self.stillConnected(node) }
-            if member.role == "learner", !isStandby {
-                return "Node \(node) has no vote. Add --standby, or remove it with 'thalweg cluster remove \(node)'"
+            if member.isStandby, !isStandby {
+                return "Node \(node) is a standby. Add --standby, or remove it with 'thalweg cluster remove \(node)'"
             }
         }
         return members.first { $0.address == address && !replaces.contains($0.node) }.map {

@@ -229,8 +229,11 @@ struct Formatting {
             if try PeerOptions.load(from: machine.data) == nil { try welcome.peer?.save(in: machine.data) }
             if options.standby {
                 unlink(machine.promotionFile)
-            } else {
+            } else if options.replace.count > 1 {
+                // Without a setting, the remaining voters no longer show how many there were.
                 try SelfPromotion.request(folder: machine.data)
+            } else {
+                try SelfPromotion.requestRole(folder: machine.data)
             }
             try ClusterSettings.initialize(folder: machine.data, settings: settings)
         }

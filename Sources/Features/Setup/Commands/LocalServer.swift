@@ -61,7 +61,7 @@ struct LocalServer {
         }
     }
 
-    func awaitVote() async throws {
+    func awaitRole() async throws {
         let deadline = ContinuousClock.now + .seconds(Self.patienceSeconds)
         while Files.exists(machine.promotionFile) {
             guard ContinuousClock.now < deadline else {

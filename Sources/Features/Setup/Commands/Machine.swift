@@ -1,3 +1,4 @@
+import ClusterAdminCommands
 import CommandLineClient
 import Foundation
 import Node
@@ -32,10 +33,16 @@ struct Machine {
 
     /// Exists from the first change of a set-up until the node has its options.
     var attemptFile: String { "\(keys.path)/setup-attempt" }
-    /// Exists until a node that has joined has its vote.
+    /// Exists until a node that has joined has its role.
     var promotionFile: String { "\(data)/promote" }
     var kitFile: String { "\(data).recovery-kit" }
     var isInUse: Bool { DataFolder.isLocked(data) }
+
+    /// Whether a cluster that is founded here may store what the previous release does not know.
+    var hasNewestLevel: Bool {
+        let newest = ServerProduct.current.folderLevel.level
+        return !Files.exists("\(data)/identity") || (try? FolderLevel(of: data, supported: newest))?.level == newest
+    }
 
     /// Acts as the user that runs the server, so that it owns the new files and cannot redirect what root writes.
     func asOwner<Result>(_ body: () async throws -> Result) async throws -> Result {

@@ -68,6 +68,10 @@ struct MachineOptions {
         let added = options.allowHost.filter { !$0.contains(":") && values["allow-host"]?.contains($0) != true }
         if !added.isEmpty { values["allow-host", default: []] += added }
         for flag in ["auth", "require-cluster"] { values[flag] = ["true"] }
+        // Only a new cluster gets these, as its settings: an upgraded or restored one keeps its voters and groups.
+        if present == nil, options.admin != nil, options.kit == nil, machine.hasNewestLevel {
+            values.merge(["survive-failures": ["1"], "add-groups": ["true"]]) { given, _ in given }
+        }
         if values["tls-cert"] == nil {
             values["tls-cert"] = [machine.keys.certificateFile]
             values["tls-key"] = [machine.keys.keyFile]

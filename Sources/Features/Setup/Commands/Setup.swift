@@ -214,6 +214,6 @@ struct Setup {
         }
         guard machine.units != nil else { return }
         note("starting the node, and waiting until it has caught up")
-        try await server.whileRunning { _ in try await server.awaitVote() }
+        try await server.whileRunning { _ in try await server.awaitRole() }
     }
 }

@@ -20,7 +20,7 @@ extension KeyKeeper {
         peer.values["site"] = shared(replaced.map(\.site))
         let priorities = replaced.map { member in member.electionPriority.flatMap { $0 == 50 ? nil : String($0) } }
         peer.values["election-priority"] = shared(priorities)
-        peer.sites = Set(members.filter { $0.role != "learner" }.compactMap(\.site)).sorted()
+        peer.sites = Set(members.filter { !$0.isStandby }.compactMap(\.site)).sorted()
         let own = ([settings.address.host] + (peer.values["host"] ?? [])).compactMap { try? HostName($0) }
         peer.otherHosts = (certificate?.hosts ?? []).filter { !own.contains($0) }.map(\.description)
         return peer

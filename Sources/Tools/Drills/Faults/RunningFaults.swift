@@ -126,7 +126,8 @@ extension FaultInjector {
     private func switchAndReturn(_ plan: FaultPlan, _ rehearsal: Rehearsal, _ record: inout FaultRecord) throws {
         let members = rehearsal.cluster.members
         let main = members.filter(\.isVoter)
-        let standby = members.filter { !$0.isVoter }
+        let standby = rehearsal.cluster.standby
+        let home = members.map(\.id).filter { !standby.map(\.id).contains($0) }
         _ = try rehearsal.inject("switch-over", at: 0)
         self.begin(&record)
         let away = try self.moveVotes(to: standby, &record)
@@ -134,7 +135,7 @@ extension FaultInjector {
         self.last(plan.lasting)
         try rehearsal.cluster.awaitHealth(seconds: Self.switchLimit)
         let back = try self.moveVotes(to: main, &record)
-        record.prove("the voters are nodes \(back) again", back == main.map(\.id))
+        record.prove("the voters are nodes \(back) again", back.count >= main.count && back.allSatisfy(home.contains))
         try self.awaitReturn(self.cluster.present, &record)
     }
 

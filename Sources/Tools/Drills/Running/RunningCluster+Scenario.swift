@@ -63,6 +63,12 @@ extension RunningCluster {
         return plan
     }
 
+    /// The members at sites without a voter. Others without a vote are further nodes of the main site.
+    var standby: [Member] {
+        let sites = Set(self.members.filter(\.isVoter).map(\.site))
+        return self.members.filter { !sites.contains($0.site) }
+    }
+
     private func obstacle(to plan: FaultPlan) -> String? {
         let voters = self.members.count(where: \.isVoter)
         let few = voters < 3 ? "With fewer than three voters, it would stop serving" : nil
@@ -71,7 +77,7 @@ extension RunningCluster {
         case .kill: return self.obstacle(to: "crash") ?? few
         case .rollingRestart: return self.obstacle(to: "restart") ?? few
         case .switchOver:
-            return self.obstacle(to: "switch-over") ?? (voters == self.members.count ? "It has no standby" : nil)
+            return self.obstacle(to: "switch-over") ?? (self.standby.isEmpty ? "It has no standby" : nil)
         case .transfer: return voters < 2 ? "It has only one voter" : nil
         case .pause where self.silencesItself(plan): return few
         case .pause where self.members.contains(where: \.address.isLocal): return nil

@@ -26,7 +26,7 @@
  * @typedef {{nodeId: number, address: string, site?: string, role: string, state: string, version?: string,
  *     isUp: boolean, isConnected: boolean, health: string, healthReason?: string, leads: number[], votesIn?: number[],
  *     groups: {group: number, role: string}[], lag: {entries: number}[], clockOffsetMilliseconds: ?number,
- *     sees: Peer[]}} Member
+ *     isStandby?: boolean, sees: Peer[]}} Member
  * @typedef {{name: string, nodes: Member[], standing: 'standby' | 'vital' | 'spare'}} Site
  * @typedef {{state: 'up' | 'down' | 'unknown', microseconds?: number}} Link
  * @typedef {{startedAt: string, certificatesExpireAt: ?string, diskAvailableBytes: number, diskTotalBytes: number,

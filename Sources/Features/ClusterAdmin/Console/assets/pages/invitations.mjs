@@ -55,7 +55,7 @@ function showCommand(console, title, { line, expiresInSeconds }) {
 export function invitation(console, lost) {
     const title = t(lost ? 'invite.replace' : 'invite.title');
     const host = lost?.address.replace(/:\d+$/, '');
-    const wasStandby = lost?.role === 'learner' && !lost.votesIn?.length;
+    const wasStandby = lost?.isStandby ?? (lost?.role === 'learner' && !lost.votesIn?.length);
     return {
         title,
         confirm: t('invite.confirm'),

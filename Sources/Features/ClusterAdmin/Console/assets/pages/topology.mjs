@@ -56,8 +56,8 @@ export function sitesOf(members) {
         /** @type {(voter: Member) => boolean} */
         const remains = voter => !nodes.includes(voter) && voter.health === 'healthy';
         const isSpare = groups.every(voters => voters.filter(remains).length * 2 > voters.length);
-        const hasVotes = nodes.some(node => votesOf(node).length > 0);
-        return { name, nodes, standing: hasVotes ? (isSpare ? 'spare' : 'vital') : 'standby' };
+        const isMain = nodes.some(node => node.isStandby === false || votesOf(node).length > 0);
+        return { name, nodes, standing: isMain ? (isSpare ? 'spare' : 'vital') : 'standby' };
     });
 }
 

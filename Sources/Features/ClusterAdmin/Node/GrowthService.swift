@@ -1,0 +1,49 @@
+import Alarms
+import AlarmsFeature
+import DrillsModel
+import Gateway
+import Health
+import Lifecycle
+package import Node
+import StateMachine
+
+/// Runs the node's `GrowthKeeper`, tells it of upgrades and drills, and announces the groups that it adds.
+package struct GrowthService: Service {
+    private static let announcement = Duration.seconds(600)
+
+    private let node: ThalwegNode
+    private let health: any HealthGateway
+
+    package init(node: ThalwegNode) {
+        self.node = node
+        health = node.services.required((any HealthGateway).self)
+    }
+
+    package func run() async throws {
+        try? await untilStopRequested {
+            var keeper = node.growthKeeper
+            var ending: Task<Void, any Error>?
+            defer { ending?.cancel() }
+            await keeper.run(isWaiting: isWaiting) { text in
+                let finding = AlarmKind.groupsAdded.finding(.info, "cluster", text)
+                health.report(finding, by: finding.id)
+                ending?.cancel()
+                ending = Task {
+                    try await Task.sleep(for: Self.announcement)
+                    health.report(nil, by: finding.id)
+                }
+            }
+        }
+    }
+
+    /// Restarts and upgrades in turn are recorded as drills. An upgrade by hand shows in the nodes' versions.
+    private func isWaiting() async -> Bool {
+        let heartbeats = health.picture.nodes.compactMap(\.heartbeat)
+        guard Set(heartbeats.map(\.version)).count <= 1,
+            heartbeats.allSatisfy({ $0.supportedLevel <= node.featureLevel })
+        else { return true }
+        let filter = SearchFilter.compare(field: View.drill.position("isOpen"), .equal, values: [.integer(1)])
+        let page = try? await node.queries.search(SearchRequest(view: .drill, filter: filter), consistency: .stale)
+        return page?.rows.isEmpty != true
+    }
+}
