@@ -70,6 +70,16 @@ class Restarts(unittest.TestCase):
         self.assertNotIn("alarm raised", "".join(map(site.log, (1, 2, 3))))
 
     @long
+    def test_a_step_without_a_quorum_can_be_repeated(self):
+        site = Servers(self.addCleanup, nodes=3)
+        site.boot()
+        begun = wait_for("the restart", lambda: site.api.send("POST", f"{OWN}/cluster/restarts", {})[1].get("drillKey"))
+        site.halt(3)
+        site.halt(2)
+
+        self.assertIn(site.api.send("POST", f"{OWN}/cluster/restarts/{begun}/step", {})[0], (503, 504))
+
+    @long
     def test_a_node_that_does_not_return_is_down(self):
         site = Servers(self.addCleanup, nodes=3)
         install(site, binary_under_test())

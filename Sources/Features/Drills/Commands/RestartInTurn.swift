@@ -174,7 +174,8 @@ package struct RestartInTurn: Sendable {
         do { response = try await send(request) } catch let failure as ClientFailure { return waiting(failure.message) }
         guard response.status != 200 else { return try response.document() }
         let failure = Problem(response).failure(for: request)
-        guard [404, 429].contains(response.status) || response.status >= 502 else { throw failure }
+        // Release 0.5.0 answers with 500 while work pauses.
+        guard [404, 429, 500].contains(response.status) || response.status >= 502 else { throw failure }
         return waiting(failure.message)
     }
 

@@ -22,12 +22,7 @@ extension Call {
         do {
             return try await QueryClient.$current.withValue(caller) { try await query(queries, consistency) }
         } catch let error as QueryError {
-            switch error.code {
-            case .timeLimit: throw Problem(status: 504, title: "DEADLINE_EXCEEDED", detail: error.reason)
-            case .unavailable: throw Problem(status: 503, title: "RESOURCE_EXHAUSTED", detail: error.reason)
-            case .invalid: throw Problem.invalid(error.reason)
-            case .failed: throw Problem(status: 500, title: "INTERNAL_SERVER_ERROR", detail: error.reason)
-            }
+            throw Problem(error)
         }
     }
 
@@ -312,5 +307,16 @@ package enum RowWriter {
             beginning.append(scalar)
         }
         return String(beginning)
+    }
+}
+
+extension Problem {
+    init(_ error: QueryError) {
+        switch error.code {
+        case .timeLimit: self.init(status: 504, title: "DEADLINE_EXCEEDED", detail: error.reason)
+        case .unavailable: self.init(status: 503, title: "RESOURCE_EXHAUSTED", detail: error.reason)
+        case .invalid: self = .invalid(error.reason)
+        case .failed: self.init(status: 500, title: "INTERNAL_SERVER_ERROR", detail: error.reason)
+        }
     }
 }

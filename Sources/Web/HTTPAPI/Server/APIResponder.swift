@@ -175,6 +175,8 @@ final class APIResponder: Sendable {
                 call.note?.set(description: String(problem.detail[denial.lowerBound...]))
             }
             return problem.response(path: String(call.request.target.path))
+        } catch let error as QueryError where error.code == .unavailable || error.code == .timeLimit {
+            return Problem(error).response(path: String(call.request.target.path))
         } catch {
             self.logger.error(
                 "http request failed",

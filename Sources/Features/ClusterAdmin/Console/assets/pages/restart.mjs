@@ -49,7 +49,8 @@ async function restart(options, progress) {
     const { drillKey } = await command('POST', path, options);
     try {
         const { notes } = await takeSteps(drillKey, options, progress);
-        return [h('p', null, t('restart.done')), notes.map(note => h('p', { class: 'caution' }, note))];
+        const done = notes.some(note => note.startsWith('node ')) ? t('restart.reachable') : t('restart.done');
+        return [h('p', null, done), notes.map(note => h('p', { class: 'caution' }, note))];
     } catch (/** @type {any} */ error) {
         const ending = { state: 'ABORTED', report: { failure: failureText(error) } };
         // If no node takes this, the restart's lease ends it.

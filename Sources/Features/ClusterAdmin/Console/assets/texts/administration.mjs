@@ -21,6 +21,7 @@ export const administrationTexts = {
     'restart.checking': ['Checking the nodes', 'Knoten prüfen'],
     'restart.turn': ['Restarting {name}', 'Neustart: {name}'],
     'restart.no-response': ['this node does not respond', 'dieser Knoten antwortet nicht'],
+    'restart.reachable': ['The reachable nodes have restarted.', 'Die erreichbaren Knoten sind neu gestartet.'],
     'restart.done': ['All nodes have restarted.', 'Alle Knoten sind neu gestartet.'],
     'restart.failed': [
         '{reason}. No further node was restarted.',
