@@ -68,6 +68,8 @@ class Shares(unittest.TestCase):
     def test_a_running_node_reports_a_hang_and_stops_and_starts_in_it(self):
         for folder in self.folders.values():
             folder.mkdir()
+        # As the package has it.
+        self.site.options += ["--runner", "--runner-allow-folder", str(self.folders["--drop-folder"])]
         self.serve()
         self.site.cli("backup")
         release = self.hang()
@@ -82,6 +84,7 @@ class Shares(unittest.TestCase):
         self.assertEqual(self.site.processes[1].wait(30), 0)
         self.site.restart_node(1)
         self.site.api.call(*START)
+        self.site.run_bundle("name: plain\nsteps: [{alarm: {name: none, action: clear}}]\n")
 
         release()
         wait_for("the share", lambda: not self.alarm())

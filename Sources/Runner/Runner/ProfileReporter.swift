@@ -13,11 +13,16 @@ final class ProfileReporter: Sendable {
         var checked: [String: String] = [:]
         /// The ids that folders have only because they are copies, and that this runner may not replace.
         var copied: [String: String] = [:]
+        /// As last reported, by folder.
+        var stamps: [String: DiskStamp] = [:]
         var types: [String]
         var isPaused = false
         /// The address that the cluster knows.
         var reported: String?
     }
+
+    /// In seconds. A folder that hangs must not keep the runner from other jobs, or from stopping.
+    private static let patience = 10.0
 
     private let connection: ServerConnection
     private let host = SystemInfo.hostName()
@@ -52,7 +57,9 @@ final class ProfileReporter: Sendable {
 
     /// Looks again whether these folders are on the same disks, which may have been unmounted or emptied.
     func currentAddress(checking paths: [String]) async throws -> String {
-        try await onOwnThread { self.readMarks(in: paths) }
+        if let path = try await onOwnThread({ self.readMarks(in: paths) }).first {
+            throw JobFailure("UNAVAILABLE", "the folder \(quoted(path)) does not respond")
+        }
         if reportedAddress != address { try await report() }
         return address
     }
@@ -61,10 +68,14 @@ final class ProfileReporter: Sendable {
         try await separateCopies()
         let current = state.withLock { $0 }
         let stamps = try await onOwnThread { [witness] in
-            current.marks.keys.reduce(into: [String: DiskStamp]()) {
-                $0[$1] = witness.currentStamp(in: $1, isEnding: isEnding)
+            current.marks.keys.reduce(into: [String: DiskStamp]()) { stamps, path in
+                let found = Share.ask(path, seconds: Self.patience) {
+                    witness.currentStamp(in: path, isEnding: isEnding)
+                }
+                stamps[path] = found ?? current.stamps[path]
             }
         }
+        state.withLock { $0.stamps = stamps }
         let disks = folders.map { folder in
             var disk = JSONFields(texts: [
                 "tenantId": folder.tenant, "folder": folder.path, "id": current.marks[folder.path]?.id,
@@ -110,10 +121,16 @@ final class ProfileReporter: Sendable {
         }
     }
 
-    private func readMarks(in paths: [String]) {
-        for path in Set(paths) {
-            let mark = DiskMark(in: path, former: state.withLock { $0.marks[path] })
-            state.withLock { $0.marks[path] = mark?.id == $0.copied[path] ? nil : mark }
+    /// - Returns: the folders that do not respond. They keep their marks.
+    @discardableResult
+    private func readMarks(in paths: [String]) -> [String] {
+        Set(paths).sorted().filter { path in
+            let isRead = Share.ask(path, seconds: Self.patience) { [self] in
+                let mark = DiskMark(in: path, former: state.withLock { $0.marks[path] })
+                state.withLock { $0.marks[path] = mark?.id == $0.copied[path] ? nil : mark }
+                return true
+            }
+            return isRead == nil
         }
     }
 
