@@ -104,7 +104,7 @@ extension EngineHarness {
     /// Whatever hangs on an element instance goes with it. What can be undone stays as long as its instance.
     private func ownerFaults(_ elements: [Key: ElementInstanceRecord]) throws -> [String] {
         var faults: [String] = []
-        let lasting = [CompensationRecord.table.name, "undo_value", "node_override"]
+        let lasting = [CompensationRecord.table.name, "undo_value", "node_override", "reentry"]
         for record in Catalogue.installed.records where !lasting.contains(record.table.name) {
             guard case .elementInstance(let column) = record.table.owner else { continue }
             let sql = "SELECT DISTINCT \(column) FROM \(record.table.name) WHERE \(column) IS NOT NULL ORDER BY 1"
