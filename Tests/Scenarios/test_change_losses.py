@@ -79,6 +79,7 @@ class Losses(unittest.TestCase):
                     self.assertEqual(instance.row()["processDefinitionKey"], target)
                     [change] = instance.search("/thalweg/v1/instance-changes")
                     self.assertIn(finding, findings(change["details"]["warnings"]))
+                    self.assertEqual(bool(change["batchOperationKey"]), way in ["rule", "batch"])
 
     def test_only_losses_can_be_accepted(self):
         instance, target = self.prepare("gone", ("start wait end",), ("start other end",))
@@ -97,7 +98,7 @@ class Losses(unittest.TestCase):
             return f"start first {' '.join(steps)} end", compensation("first"), UNDO
 
         instance, target = self.prepare("kept", model("wait"), model("added", "wait"))
-        self.site.cli("migrate", instance.key, "--to", target, "--map", "wait")
+        self.assertIn("PAST_INSERT(added)", self.site.cli("migrate", instance.key, "--to", target, "--map", "wait").stderr)
         self.assertEqual(instance.finish(), ["wait", "undo_first"])
 
         steps = [(f"start wait check approve pay {end}", approval("approve")) for end in ["end", "end2"]]
@@ -143,3 +144,18 @@ class Losses(unittest.TestCase):
         self.assertEqual(("PAST_INSERT(release)" in refusal, "(log)" in refusal), (True, False), refusal)
         self.site.cli("bundles", "retry", "--all", "retried", "--accept", "past_insert:release")
         self.assertEqual(run.finish(), ["post"])
+
+    def test_a_retry_keeps_an_undo_and_what_it_reads(self):
+        def deploy(first, undo, items="=[]"):
+            book = {"id": "book", "job": "book"} | ({"undo": [{"job": "refund", "with": {"a": f"={first}"}}]} if undo else {})
+            steps = [{"id": first, "set": 1}, book, {"id": "all", "each": items, "steps": [{"job": "send"}]}]
+            self.api.deploy({"undone.bundle.yaml": json.dumps({"name": "undone", "steps": steps})})
+
+        deploy("fee", undo=True, items='=get value({n: 7}, "n")')
+        created = self.api.call("POST", "/v2/process-instances", {"processDefinitionId": "undone"})
+        run = Instance(self.api, created["processInstanceKey"])
+        run.complete("book")
+        deploy("fee", undo=False)
+        self.assertIn("COMP_UNMAPPED(book", self.said("bundles", "retry", run.key))
+        deploy("charge", undo=True)
+        self.assertIn("reads 'charge'", self.said("bundles", "retry", run.key))

@@ -244,17 +244,20 @@ class LoopHandlers(Case):
 
 
 class Migration(Case):
+    def warnings(self, key, target, *mapped):
+        """Of Camunda's route, which keeps only what is mapped."""
+        mappings = [{"sourceElementId": name, "targetElementId": name} for name in mapped]
+        plan = {"targetProcessDefinitionKey": target["processDefinitionKey"], "mappingInstructions": mappings}
+        return " ".join(self.thalweg.api.call("POST", f"/v2/process-instances/{key}/migration?dryRun=true", plan)["warnings"])
+
     def test_it_warns_of_what_an_open_region_will_no_longer_undo(self):
         content = task("book", "m1-book") + task("pay", "m1-pay") + handler("book", "m1-release")
         self.deploy(in_region("m1", "book", "pay", content=content), in_region("m2", "book", "pay", content=content))
         key = self.start("m1")
         self.complete(self.job(key, "m1-book"))
         (target,) = self.search("/v2/process-definitions", processDefinitionId="m2")
-        plan = ["--to", target["processDefinitionKey"], "--map", "trip", "--map", "pay"]
-        warning = "Warning: 'book' has completed in an open region"
-        self.assertNotIn("Warning", self.thalweg.cli("migrate", key, *plan, "--map", "book", "--dry-run").stdout)
-        self.assertIn(warning, self.thalweg.cli("migrate", "--process", "m1", *plan, "--dry-run").stdout)
-        self.assertIn(warning, self.thalweg.cli("migrate", key, *plan).stderr)
+        self.assertEqual(self.warnings(key, target, "trip", "pay", "book"), "")
+        self.assertIn("'book' has completed in an open region", self.warnings(key, target, "trip", "pay"))
 
     def test_it_warns_of_a_compensation_outside_regions(self):
         content = task("book", "n1-book") + task("pay", "n1-pay") + handler("book", "n1-release")
@@ -263,9 +266,8 @@ class Migration(Case):
         key = self.start("n1")
         self.complete(self.job(key, "n1-book"))
         (target,) = self.search("/v2/process-definitions", processDefinitionId="n2")
-        plan = ["--to", target["processDefinitionKey"], "--map", "pay"]
-        self.assertNotIn("Warning", self.thalweg.cli("migrate", key, *plan, "--map", "book", "--dry-run").stdout)
-        self.assertIn("Warning: 'book' has completed", self.thalweg.cli("migrate", key, *plan).stderr)
+        self.assertEqual(self.warnings(key, target, "pay", "book"), "")
+        self.assertIn("'book' has completed", self.warnings(key, target, "pay"))
 
 
 class Failover(Case):

@@ -66,7 +66,8 @@ extension Call {
 
 extension Answer.ChangeForecast {
     fileprivate var warnings: [String] {
-        (lostUndo?.elementIDs ?? []).map {
+        if let findings { return findings.split(separator: "\n").map(String.init) }
+        return (lostUndo?.elementIDs ?? []).map {
             "'\($0)' has completed in an open region or with a compensation handler, and will no longer be undone. To "
                 + "keep that, map it to an activity with a compensation handler"
         }

@@ -1,4 +1,5 @@
 package import Identifiers
+import JSON
 package import Records
 
 /// One change that somebody made to a running instance.
@@ -18,6 +19,15 @@ package struct ChangeRecord: Hashable, Sendable {
     /// JSON.
     package var details = Array("{}".utf8)
     package var batchOperationKey: Key?
+
+    /// What the check has warned of, as text.
+    var warnings: [String] {
+        let found = (try? JSONParser.parse(details))?.objectValue?["warnings"]?.arrayValue ?? []
+        return found.map { warning in
+            let parts = ["rule", "elementId", "message"].map { warning.objectValue?[$0]?.stringValue ?? "" }
+            return "\(parts[0])(\(parts[1])): \(parts[2])"
+        }
+    }
 }
 
 extension ChangeRecord: Record {

@@ -54,8 +54,8 @@ extension Command.RehearseChange: CommandKind, FieldCoded {
         let incident = operation.kind == .resolveIncident ? key : nil
         let instance = try incident.flatMap { try state.incident($0)?.processInstanceKey } ?? key
         let before = try Execution(transaction).placements.activeElements(of: instance).records
-        let isMigration = operation.kind == .migrate
-        let undoable = isMigration ? try Execution(transaction).compensations.undoableWork(in: before) : []
+        let isUnchecked = operation.kind == .migrate && operation.accepted == nil
+        let undoable = isUnchecked ? try Execution(transaction).compensations.undoableWork(in: before) : []
         try Execution.run(in: transaction, isRehearsal: true) { execution in
             if let modification {
                 try execution.authorization.authorize(modification)
@@ -70,6 +70,10 @@ extension Command.RehearseChange: CommandKind, FieldCoded {
             let kept = Set(try Execution(transaction).compensations.undoableWork(in: after).map(\.key))
             let ids = Set(undoable.filter { !kept.contains($0.key) }.map(\.elementID)).sorted()
             forecast.lostUndo = ids.isEmpty ? nil : .init(elementIDs: Array(ids.prefix(Answer.ChangeForecast.limit)))
+        }
+        if operation.accepted != nil {
+            let changes = try state.rows(ChangeRecord.self).scan(ChangeRecord.process, [.key(instance)])
+            forecast.findings = changes.max { $0.key < $1.key }?.warnings.joined(separator: "\n")
         }
         throw Rehearsal(.content(forecast), work: transaction.work)
     }
@@ -105,6 +109,8 @@ extension Answer {
         /// Whether nothing would be active any more.
         package var endsInstance = false
         package var lostUndo: LostUndo?
+        /// The warnings of a checked migration, a line each.
+        package var findings: String?
 
         package init() {}
     }
@@ -149,6 +155,8 @@ extension Answer.ChangeForecast: AnswerKind {
         writer.write(endsInstance)
         var lostUndo = lostUndo
         writer.field("lostUndo", &lostUndo, since: 4)
+        var findings = findings
+        writer.field("findings", &findings, since: 6)
     }
 
     package init(from reader: inout ByteReader) throws {
@@ -158,6 +166,7 @@ extension Answer.ChangeForecast: AnswerKind {
         incidents = try reader.list { try Incident(from: &$0) }
         endsInstance = try reader.bool()
         try reader.field("lostUndo", &lostUndo, since: 4)
+        try reader.field("findings", &findings, since: 6)
     }
 }
 

@@ -182,7 +182,7 @@ struct BatchOperations: EnginePart, EmitsEvents, UsesTransaction, UsesIncidentRe
         if let migration = try state.ruleMigration(operation.key) {
             return try ruleMigrations.act(on: row, by: migration)
         }
-        try change(row.item.key, by: change(of: operation))
+        try change(row.item.key, by: change(of: operation), in: operation)
         try end(row, errorMessage: nil)
     }
 
@@ -199,7 +199,7 @@ struct BatchOperations: EnginePart, EmitsEvents, UsesTransaction, UsesIncidentRe
     }
 
     /// Applies an operation to one of its items.
-    func change(_ item: Key, by operation: Command.CreateBatchOperation) throws {
+    func change(_ item: Key, by operation: Command.CreateBatchOperation, in batch: BatchOperationRecord? = nil) throws {
         try authorization.authorize(operation, item: item)
         switch operation.kind {
         case .cancel: _ = try instances.cancelInstance(item)
@@ -211,7 +211,8 @@ struct BatchOperations: EnginePart, EmitsEvents, UsesTransaction, UsesIncidentRe
                     definitionKey: operation.definitionKey ?? Key(0),
                     mappings: operation.mappings,
                     accepted: operation.accepted
-                )
+                ),
+                in: batch
             )
         case .modify: _ = try modifications.modify(modification(of: item, by: operation.mappings))
         case .delete: _ = try instances.deleteInstance(item)

@@ -12,7 +12,7 @@ struct Migrations: EnginePart, EmitsEvents, QueuesSteps, UsesTransaction, CallsB
     /// new events are evaluated.
     ///
     /// As in Camunda 8, the map is followed whatever the instance loses, unless the command asks for the check.
-    func migrate(_ command: Command.MigrateInstance) throws -> Answer {
+    func migrate(_ command: Command.MigrateInstance, in batch: BatchOperationRecord? = nil) throws -> Answer {
         let instance = try modifications.changeable(command.key)
         let tenantID = instance.record.tenantID
         guard let definition = try state.definition(command.definitionKey), definition.tenantID == tenantID,
@@ -29,7 +29,8 @@ struct Migrations: EnginePart, EmitsEvents, QueuesSteps, UsesTransaction, CallsB
             var options = ChangeOptions()
             (options.manner, options.mappings, options.accepted) = (.map, command.mappings, accepted)
             let change = try changeChecks.checkChange(of: instance.key, to: target, options: options)
-            try modelChanges.apply(change, kind: "MIGRATION", reason: "", author: transaction.subject)
+            let author = batch?.actorID ?? transaction.access?.subject ?? transaction.subject
+            try modelChanges.apply(change, kind: "MIGRATION", reason: "", author: author, batch: batch?.key)
             return .done
         }
         let plan = try MigrationPlan(command.mappings, from: instance.process, to: target)
