@@ -136,6 +136,54 @@ class Bindings(TypesCase):
             self.api.send("POST", f"/v2/resources/{key}/deletion")
         self.start("latest", person=CHILD)
 
+    def test_types_forms_and_called_processes_change_together(self):
+        def deploy(*fields, required=()):
+            schema = {"additionalProperties": False, "properties": {name: {"type": "string"} for name in fields}, "required": list(required)}
+            form = {"id": "entry", "components": [{"type": "textfield", "key": f"person.{name}"} for name in fields]}
+            task = element("userTask", '<zeebe:userTask/><zeebe:formDefinition formId="entry"/>')
+            files = {
+                "buyer.schema.json": json.dumps(schema),
+                "entry.form": json.dumps(form),
+                "buying.bpmn": model("buying", job("prepare"), task, element("callActivity", '<zeebe:calledElement processId="booking"/>'), type="buyer"),
+                "booking.bpmn": model("booking", type="buyer", roots=f"<!-- {fields} -->"),
+            }
+            return [warning["message"] for warning in self.api.deploy(files).get("warnings", []) if "[kept-type]" in warning["message"]]
+
+        def task_of(instance):
+            for found in self.api.search("/v2/jobs", processInstanceKey=instance, state="CREATED"):
+                self.api.call("POST", f"/v2/jobs/{found['jobKey']}/completion", {})
+            return self.api.search("/v2/user-tasks", processInstanceKey=instance)[0]["userTaskKey"]
+
+        def finish(instance, **person):
+            """The versions of its form and of the process that it has called."""
+            path = f"/v2/user-tasks/{task_of(instance)}"
+            form = self.api.call("GET", path + "/form")["version"]
+            self.api.call("POST", path + "/completion", {"variables": {"person": person}})
+            (called,) = self.api.search("/v2/process-instances", parentProcessInstanceKey=instance, state="COMPLETED")
+            return form, called["processDefinitionVersion"]
+
+        deploy("name")
+        widened, kept, early, late = [self.start("buying", person={"name": "Ada"}) for _ in range(4)]
+        self.assertEqual(deploy("name", "town"), [])
+        self.assertEqual(finish(widened, name="Ada", town="Ulm"), (2, 2))
+        (warning,) = deploy("name", "town", "code", required=["code"])
+        self.assertIn("3 running instances of 'buying' version 1", warning)
+        (booking,) = self.api.search("/v2/process-definitions", processDefinitionId="booking", version=2)
+        self.assertIn("still needed by 3", self.thalweg.cli("delete", booking["processDefinitionKey"], check=False).stderr)
+        self.assertEqual(finish(kept, name="Ada", town="Ulm"), (2, 2))
+        task_of(late)
+        for outcome in ("2 migrated", "0 migrated"):
+            rule = 'IF (true) THEN MIGRATE TO "buying"'
+            self.assertIn(outcome, self.thalweg.cli("migrate", "--process", "buying", "--rule", rule, "--reason", "a").stdout)
+        self.assertEqual([finish(instance, code="K7") for instance in (early, late)], [(3, 3)] * 2)
+
+    def test_a_new_property_of_an_open_object_refuses_no_running_instance(self):
+        self.deploy(model("open", WAIT, type="visitor"), visitor=PERSON)
+        instance = self.start("open")
+        self.deploy(visitor=PERSON | {"properties": PERSON["properties"] | {"town": {"type": "string"}}})
+        self.assertEqual(self.try_set(instance, person=GOOD | {"town": 5})[0], 204)
+        self.assert_refused(self.try_set(instance, person=BAD), "visitor@2")
+
     def test_the_list_has_pages(self):
         self.deploy(pageA=PERSON, pageB=PERSON, pageC=PERSON)
         self.deploy(pageB=ADULT)
@@ -252,6 +300,7 @@ class Bindings(TypesCase):
             (m.get("processInstanceKey") or m["collection"], m["errors"][0]["pointer"]) for m in report["misfits"]
         ]
         self.assertCountEqual(misfits, [(young, "/age"), ("guests", "/age"), ("parties", "/1/age")])
+        self.assertEqual(report["keptBy"], [{"processDefinitionId": "visit", "version": 1, "instances": 2}])
         self.assertEqual((report["checkedValues"], report["misfitCount"]), (4, 3))
         self.assertIn(
             f"variable person of instance {young}: /age must be at least 18", self.impact("guest", ADULT).stdout

@@ -301,6 +301,30 @@ class Tenants(Case):
         folder.write(files)
         self.assertEqual(self.differs(folder), 0)
 
+    def test_a_rename_is_refused_while_permissions_name_only_the_old_id(self):
+        def grant(name):
+            owner = {"ownerType": "USER", "ownerId": "clerk", "resourceType": "PROCESS_DEFINITION"}
+            self.api.call("POST", "/v2/authorizations", owner | {"resourceId": name, "permissionTypes": ["READ_USER_TASK"]})
+
+        def files(name, *allowed):
+            connection = {"type": "plain", "processes": allowed}
+            return {f"{name}.bpmn": model(name, "start check end"), "c.yaml": {"connections": {"erp": connection}}}
+
+        self.api.call("POST", "/v2/users", {"username": "clerk"})
+        folder = Folder(self.addCleanup, files("claim", "claim"), "claims")
+        self.apply(folder)
+        grant("claim")
+        folder.write({"claim.bpmn": None} | files("expense", "claim"))
+        with self.assertRaisesRegex(AssertionError, "(?s)renamed to 'expense'.*clerk.*the connection 'erp'"):
+            self.apply(folder, "--prune")
+        # The same in two steps.
+        self.apply(folder)
+        folder.write(files("expense", "claim", "expense"))
+        with self.assertRaisesRegex(AssertionError, "clerk"):
+            self.apply(folder, "--prune")
+        grant("expense")
+        self.assertEqual(self.apply(folder, "--prune"), ["delete process claim", "update connection erp"])
+
     def test_a_caller_who_cannot_see_the_tenant_is_warned(self):
         folder = Folder(self.addCleanup, {"blind.bpmn": model("blind", "start end")}, "blind")
         self.api.call("POST", "/v2/users", {"username": "blind"})

@@ -127,12 +127,93 @@ class Pruning(PruningCase):
         for _ in range(2):
             self.api.call("POST", "/v2/messages/publication", {"name": "noted", "correlationKey": "a", "timeToLive": 600_000})
         project.commit(journal("journal1") | journal("journal2"))
-        with self.assertRaisesRegex(AssertionError, "wait for their turn: 1, and journal2.bpmn is not its successor"):
+        with self.assertRaisesRegex(AssertionError, "wait for their turn: 1. It has no successor"):
             project.commit(journal("journal2"))
         book()
         self.assertEqual(project.commit(journal("journal2")), ["keep process journal1"])
         book()
         project.commit({})
+
+    def refusal(self, *arguments):
+        result = self.thalweg.cli(*arguments, check=False)
+        self.assertEqual(result.returncode, 1, result.stdout)
+        return result.stderr
+
+    def cancel(self, name):
+        for item in self.api.search("/v2/process-instances", processDefinitionId=name, state="ACTIVE"):
+            self.api.call("POST", f"/v2/process-instances/{item['processInstanceKey']}/cancellation", {})
+
+    def test_a_split_is_refused_while_messages_wait(self):
+        def by(name, *messages):
+            starts = [start(one, f'<messageEventDefinition messageRef="m_{one}"/>') for one in messages]
+            paths = ", ".join(f"{one} post" for one in messages)
+            return {f"{name}.bpmn": model(name, paths, *starts, roots="".join(message(one, "") for one in messages))}
+
+        project = Project(self, "split")
+        project.commit(by("both", "bill", "credit"))
+        for name in ("bill", "credit", "credit"):
+            self.api.call("POST", "/v2/messages/publication", {"name": name, "correlationKey": "s", "timeToLive": 600_000})
+        parts = by("both", "bill") | by("credits", "credit")
+        project.write(parts)
+        for command in (["apply", project], ["apply", project, "--dry-run"], ["deploy", *(project.path / name for name in parts)]):
+            self.assertIn("'credit' that wait for their turn: 2", self.refusal(*command))
+        self.assertEqual((self.versions("both"), self.versions("credits")), ([1], []))
+        # A rename in one step hands them over.
+        project.commit(by("renamed", "bill", "credit"), "--dry-run")
+        project.commit(parts, "--accept", "lost-messages")
+        self.cancel("both")
+
+    def test_messages_that_came_early_hold_up_a_split(self):
+        invoice, roots = '<messageEventDefinition messageRef="m_early"/>', message("early")
+        project = Project(self, "early")
+        project.commit({"a.bpmn": model("whole", "start wait end", f'<intermediateCatchEvent id="wait">{invoice}</intermediateCatchEvent>', roots=roots)})
+        self.api.call("POST", "/v2/messages/publication", {"name": "early", "correlationKey": "e", "timeToLive": 600_000})
+        project.write({"a.bpmn": model("whole", "start end"), "b.bpmn": model("part", "got end", start("got", invoice), roots=roots)})
+        self.assertIn("has not yet taken 1", self.refusal("apply", project))
+        self.api.call("POST", "/v2/process-instances", {"processDefinitionId": "whole", "variables": {"key": "e"}, "awaitCompletion": True})
+        self.apply(project)
+
+    def test_no_command_gives_two_processes_one_webhook(self):
+        def hooked(name, path):
+            return {f"{name}.bpmn": model(name, "hook end", start("hook", webhook(path)))}
+
+        project = Project(self, "hooks")
+        project.commit(hooked("left", "shared"))
+        project.write(hooked("right", "shared"))
+        for command in (["apply", project], ["deploy", project.path / "right.bpmn"]):
+            self.assertIn("'left' and 'right' would both have the webhook 'shared'", self.refusal(*command))
+        project.commit(hooked("left", "own") | hooked("right", "shared"))
+        (moved,) = self.api.search("/v2/process-definitions", processDefinitionId="left", version=2)
+        self.assertIn("--accept shared-webhook", self.refusal("delete", moved["processDefinitionKey"]))
+        project.commit(hooked("left", "shared") | hooked("right", "shared"), "--accept", "shared-webhook")
+        self.assertIn("[shared-webhook]", str(self.result["warnings"]))
+
+    def test_a_version_is_not_deleted_before_its_callers_have_passed(self):
+        def deploy(step):
+            bound = call("inner", "leaf").replace("processId", 'bindingType="deployment" processId')
+            files = {"top.bpmn": model("top", "start ahead outer behind", call("outer", "middle")), "middle.bpmn": model("middle", "start inner", bound)}
+            return self.api.deploy(files | {"leaf.bpmn": model("leaf", f"start {step}")})["deployments"][2]["processDefinition"]["processDefinitionKey"]
+
+        first = deploy("end")
+        key = self.api.call("POST", "/v2/process-instances", {"processDefinitionId": "top"})["processInstanceKey"]
+        self.assertIn(f"still needed by 1 running instance of 'top' version 1 ({key})", self.refusal("delete", first))
+        (job,) = self.api.search("/v2/jobs", processInstanceKey=key)
+        self.api.call("POST", f"/v2/jobs/{job['jobKey']}/completion", {})
+        deploy("end_2")
+        self.thalweg.cli("delete", first)
+        self.assertRegex(self.thalweg.cli("processes", "show", "leaf").stdout, r"(?m)^ *2 .*deployed.*\n *1 .*deleted")
+        self.cancel("top")
+
+    def test_a_private_version_keeps_its_process_only_while_it_runs(self):
+        project = Project(self, "private")
+        project.commit({"a.bpmn": model("special", "start one end")})
+        for _ in range(2):
+            key = self.api.call("POST", "/v2/process-instances", {"processDefinitionId": "special"})["processInstanceKey"]
+            self.thalweg.cli("change", key, "--insert", "two", "--after", "one", "--reason", "a")
+        self.assertEqual(project.commit({}), ["keep process special"])
+        self.assertIn("it has running instances", str(self.result["changes"]))
+        self.cancel("special")
+        self.assertEqual(project.commit({}), ["delete process special"])
 
     def test_a_rename_that_can_lose_events_is_warned_of(self):
         by_message = start("posted", '<messageEventDefinition messageRef="m_posted"/>')

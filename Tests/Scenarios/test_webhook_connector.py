@@ -52,7 +52,7 @@ class WebhookTests(ConnectorCase):
 
     def deploy(self, name, settings, context=None):
         start = f'<startEvent id="start">{webhook(context or name, settings)}</startEvent>'
-        self.thalweg.api.deploy({f"{name}.bpmn": model(name, start)})
+        return self.thalweg.api.deploy({f"{name}.bpmn": model(name, start)})
 
     def call(self, path, body=b"{}", method="POST", headers=None):
         connection = http.client.HTTPConnection(self.thalweg.api.url.removeprefix("http://"))
@@ -167,6 +167,28 @@ class WebhookTests(ConnectorCase):
             self.assertEqual(self.call("renamed", json.dumps({"id": order})), 200, self.text)
         self.advance(early)
         for self.instance, order in [(waiting, "a"), (early, "b"), (new, "c")]:
+            self.assertEqual(self.variables()["call"]["request"]["body"], {"id": order})
+
+    def test_changed_and_migrated_instances_get_their_callbacks(self):
+        api = self.thalweg.api
+        self.deploy_waiting("redrawn", "before")
+        # Two of each, so that both groups have one.
+        instances = [self.start_waiting("redrawn", order) for order in "abcd"]
+        for instance in instances:
+            self.advance(instance)
+        self.await_subscriptions("redrawn", 4)
+        self.deploy_waiting("redrawn", "after")
+        old, new = sorted(row["processDefinitionKey"] for row in api.search("/v2/process-definitions", processDefinitionId="redrawn"))
+        for instance in instances[:2]:
+            mappings = [{"sourceElementId": "wait", "targetElementId": "wait"}]
+            api.call("POST", f"/v2/process-instances/{instance}/migration", {"targetProcessDefinitionKey": new, "mappingInstructions": mappings})
+        for instance in instances[2:]:
+            edit = {"operation": "INSERT", "elementId": "extra", "before": "ask"}
+            api.call("POST", f"/thalweg/v1/process-instances/{instance}/changes", {"reason": "a", "edits": [edit], "allowPast": True})
+        api.call("POST", f"/v2/resources/{old}/deletion", {})
+        # The private versions go first, since they alone still have the old name.
+        for self.instance, order in reversed(list(zip(instances, "abcd"))):
+            self.assertEqual(self.call("redrawn", json.dumps({"id": order})), 200, self.text)
             self.assertEqual(self.variables()["call"]["request"]["body"], {"id": order})
 
     def test_the_latest_version_guards_a_message_that_it_shares(self):
@@ -329,11 +351,13 @@ class WebhookTests(ConnectorCase):
         self.deploy("moving", {}, "old")
         self.assertEqual(self.call("old"), 200)
         self.deploy("rival", {}, "new")
-        self.deploy("moving", {}, "new")
-        self.assertEqual([self.call("old"), self.call("new")], [404, 409])
+        self.assertIn("belongs to the process 'rival'", str(self.deploy("moving", {}, "new")["warnings"]))
+        self.assertEqual([self.call("old"), self.call("new")], [404, 200])
+        wait_for("the end", lambda: self.thalweg.api.search("/v2/process-instances", processDefinitionId="rival", state="COMPLETED"))
         (rival,) = self.thalweg.api.search("/v2/process-definitions", processDefinitionId="rival")
         self.thalweg.api.call("POST", f"/v2/resources/{rival['processDefinitionKey']}/deletion", {})
         self.assertEqual(self.call("new"), 200)
+        self.assertEqual([len(self.instances(name)) for name in ("rival", "moving")], [1, 2])
 
     @long
     def test_a_tenant_on_a_server_with_login(self):
