@@ -7,7 +7,7 @@ import CommandLineClient
 import JSON
 
 extension UpgradeTopic {
-    /// The latest version of each bundle, and of each model that has built-in jobs or approvals.
+    /// The latest version of each bundle, and of each model that has built-in jobs, approvals or data types.
     package static var processes: UpgradeTopic {
         var search = SearchRequest(
             collection: "/process-definitions",
@@ -52,11 +52,23 @@ extension UpgradeTopic {
     }
 
     private static func findings(ofModel file: [UInt8], named name: String) -> [Finding] {
-        guard ["thalweg:", "completedBy"].contains(where: { file.firstRange(of: $0.utf8) != nil }),
+        guard ["thalweg:", "completedBy", "structureRef"].contains(where: { file.firstRange(of: $0.utf8) != nil }),
             let resource = try? BPMNParser.parse(file, resourceName: name + ".bpmn", isDeployed: true),
             let model = resource.processes.first(where: { $0.id == name })
         else { return [] }
         return ProcessChanges.ofSteps.findings(in: DeployedStep.all(in: model))
-            + AccessChanges.findings(in: model, source: file)
+            + AccessChanges.findings(in: model, source: file) + findings(ofTypesIn: model)
+    }
+
+    private static func findings(ofTypesIn model: ProcessModel) -> [Finding] {
+        let change = DefaultChange(
+            "kept-type",
+            "An instance that keeps an older data type also keeps the forms and called processes that went with it.",
+            remedy: "After an incompatible change of a type, migrate the running instances."
+        )
+        let linking = model.elements.filter {
+            $0.calledElement?.bindingType == .latest || $0.form?.link.bindingType == .latest
+        }
+        return model.typeUses.isEmpty ? [] : linking.map { (change, $0.id) }
     }
 }
