@@ -159,7 +159,7 @@ extension AlarmKind {
         case .runsSkipped, .runOverdue, .runSlow, .runsWaiting, .deadLetters: true
         case .held, .holdUnsaved, .homeMoved, .drillFailed: false
         case .nodeDown, .nodeAway, .linkDown, .siteLost, .quorumLost, .noLeader, .singleCopy, .replicaLag: false
-        case .oldCopy, .takeover, .workSetAside: false
+        case .oldCopy, .takeover, .workSetAside, .backupsGone, .otherHistory: false
         case .diskStalled, .diskSpace, .memoryHigh, .clockSkew, .certificateExpiry, .stateMismatch, .fileDamage: false
         case .clockJump, .levelKept, .directoryFailing: false
         case .runnerOutdated: true
