@@ -118,7 +118,7 @@ package final class RunnerSupervisor: Sendable {
                 process.signal(signals.removeFirst())
                 heardAt = .now
             }
-            if signals.count < 2, .now > heardAt + Self.patience { process.kill() }
+            if signals.count < 2, .now > heardAt + Self.patience { return Self.abandon(process) }
             let ending = process.ending
             if poll(&source, 1, ending == nil ? 50 : 0) > 0, case let count = read(ends[0], &buffer, Self.lineBytes),
                 count > 0
@@ -127,7 +127,17 @@ package final class RunnerSupervisor: Sendable {
                 if !signals.isEmpty, self.awaitedJobs != nil { heardAt = .now }
             } else if let ending {
                 return ending
+            } else if signals.count < 2, Files.text("/proc/\(process.identifier)/stat")?.contains(") Z ") == true {
+                return Self.abandon(process)
             }
         }
+    }
+
+    /// Kills it without waiting. On a share that hangs, its last threads may queue behind the node's own, which no
+    /// signal interrupts. They then end only after the node has.
+    private static func abandon(_ process: ChildProcess) -> ChildProcess.Ending {
+        process.signal(SIGKILL)
+        Task { try? await onOwnThread { process.kill() } }
+        return .signaled(SIGKILL)
     }
 }
