@@ -99,7 +99,7 @@ class EncryptionTests(unittest.TestCase):
             changes = dict(zip(kinds, [flipped(content, place), content[:place], other, None], strict=True))
             for kind in kinds if LONG or path.name == "manifest" else [kinds[number % 4]]:
                 # Nothing can show that these were ever there, so the restore reports what it has.
-                if kind == "missing" and path in (last, self.backup / "options", self.backup / "retentions"):
+                if kind == "missing" and (path == last or path.name in ("options", "retentions", "timeline")):
                     continue
                 with self.subTest(path=path, kind=kind), replaced(path, changes[kind]):
                     self.assert_refused(f"{path.name}|some objects")
@@ -311,3 +311,8 @@ class ClusterTests(unittest.TestCase):
         self.assertEqual(restored("earlier", "--until", before["time"]), Path(before["path"]).name)
         with self.assertRaisesRegex(AssertionError, "A standby site took over"):
             restored("between", "--until", between["time"])
+
+        # As after a drill: the site that took over is gone, and the old one has gone on.
+        sites.processes[2].kill()
+        later = back_up(1)
+        self.assertEqual(restored("after-drill"), Path(later["path"]).name)
