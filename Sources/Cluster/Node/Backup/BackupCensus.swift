@@ -26,6 +26,7 @@ final class BackupCensus: Sendable {
 
     init(_ access: ReplicaAccess) { self.access = access }
 
+    var own: Set<UInt64> { state.withLock { $0.own } }
     var foreign: [UInt64: BackupSpan] { state.withLock { $0.foreign } }
 
     /// Whether some backup of another history is named by no backup of this one.
@@ -38,8 +39,8 @@ final class BackupCensus: Sendable {
     /// Judges those that are new, also of other nodes: the node that wrote the evidence may be gone.
     ///
     /// - Parameter backups: all at the location, oldest first.
-    /// - Throws: if some cannot be judged yet, as without a quorum.
-    func review(_ backups: [BackupFolder]) async throws {
+    /// - Returns: false if some cannot be judged yet, as without a quorum.
+    func review(_ backups: [BackupFolder]) async -> Bool {
         let base = access.base
         let ours = backups.filter {
             $0.manifest.clusterID == base.folder.identity.clusterID && $0.manifest.epoch == base.link?.epoch ?? 0
@@ -49,18 +50,20 @@ final class BackupCensus: Sendable {
             (state.own, state.foreign) = (state.own.intersection(ids), state.foreign.filter { ids.contains($0.key) })
             state.update()
         }
+        var isComplete = true
         for backup in ours.reversed() {
             let id = backup.manifest.id
             if let known = foreign[id] {
-                guard !known.isAbandoned, try await offload({ try backup.isAbandoned() }) else { continue }
+                guard !known.isAbandoned, (try? await offload({ try backup.isAbandoned() })) == true else { continue }
                 state.withLock { state in
                     state.foreign[id]?.isAbandoned = true
                     state.update()
                 }
-            } else if !state.withLock({ $0.own.contains(id) }) {
-                _ = try await isOwn(backup)
+            } else if !own.contains(id), (try? await isOwn(backup)) == nil {
+                isComplete = false
             }
         }
+        return isComplete
     }
 
     /// Reads the backup's end afresh, and compares it with the log.

@@ -10,17 +10,16 @@ import Synchronization
 extension BackupService {
     /// Lists the backups, compares new ones with the log, and records the result in the status.
     ///
-    /// - Returns: those that this node has written, of any history, oldest first.
-    /// - Throws: if they are gone, or cannot be compared yet.
+    /// - Returns: those that this node has written, of any history, oldest first, and whether all are compared.
+    /// - Throws: if they are gone.
     @discardableResult
-    func survey() async throws -> [BackupFolder] {
+    func survey() async throws -> (written: [BackupFolder], isSettled: Bool) {
         let (all, written) = try await offload { try self.list() }
         record(written)
         // A copy that is held must not take its original's backups for evidence of a revert.
-        guard !access.base.hold.isHeld else { throw NodeFailure("This node is held. See 'thalweg hold'") }
+        guard !access.base.hold.isHeld else { return (written, true) }
         defer { record(written) }
-        try await census.review(all)
-        return written
+        return (written, await census.review(all))
     }
 
     /// Blocks.
@@ -71,7 +70,7 @@ extension BackupService {
     /// - Returns: the backups of this history that are left.
     @discardableResult
     func prune(sparesShared: Bool) async throws -> [BackupFolder] {
-        let written = try await survey()
+        let written = try await survey().written
         let (foreign, now) = (census.foreign, access.base.clock.expiryTime)
         let own = written.filter { foreign[$0.manifest.id] == nil }
         let (count, followed) = state.withLock {
@@ -82,7 +81,8 @@ extension BackupService {
         let abandoned = written.compactMap { foreign[$0.manifest.id] }.filter {
             $0.isAbandoned && !own.isEmpty && now - $0.reach >= settings.retention.milliseconds
         }
-        let expired = (own.prefix(count).map(\.name) + abandoned.map(\.name)).filter { $0 != followed && $0 != proven }
+        let old = own.prefix(count).filter { census.own.contains($0.manifest.id) }
+        let expired = (old.map(\.name) + abandoned.map(\.name)).filter { $0 != followed && $0 != proven }
         let kept = written.filter { !expired.contains($0.name) }
         record(kept)
         try await offload { [self] in

@@ -148,8 +148,10 @@ final class BackupService: Sendable {
                 state.withLock { ($0.current, $0.nextSurvey) = (nil, .now) }
             }
             if exchange(&isHeld, with: access.base.hold.isHeld) != isHeld || .now >= state.withLock({ $0.nextSurvey }) {
-                let isSettled = (try? await survey()) != nil || isHeld
-                state.withLock { $0.nextSurvey = .now + .seconds(isSettled ? 60 : 3) }
+                let isSettled = (try? await survey())?.isSettled == true
+                // Requests to a bucket cost money.
+                let pause = isSettled ? 60 : repository.storage.isLocal ? 3 : 15
+                state.withLock { $0.nextSurvey = .now + .seconds(pause) }
             }
             let isDue = state.withLock {
                 $0.status.requested > $0.status.started

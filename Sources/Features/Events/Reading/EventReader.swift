@@ -93,6 +93,9 @@ package final class EventReader: NodeService {
     func lastBatch(of group: GroupID, through time: GroupTime) async throws -> EventPosition? {
         let stream = streams[Int(group.rawValue)]
         guard !stream.isElsewhere || groups.clusterLevel >= 6 else { return nil }
+        // Only a quorum can tell that there is no batch of that very time.
+        let known = try? await stream.ask(.lastBatch(time), isLinearizable: false).get().position
+        guard known?.time != time else { return known }
         return try await stream.ask(.lastBatch(time), isLinearizable: true).get().position
     }
 
