@@ -78,6 +78,13 @@ def is_logged(site, node, words):
 
 
 class WrongDates(unittest.TestCase):
+    def test_keys_leap_with_the_clock_as_after_an_image_with_memory(self):
+        site = Machines(self)
+        site.boot().api.deploy(TIMER)
+        before = int(begin(site.api))
+        site.set_clock(1, 2 * HOUR)
+        wait_for("a key that the image's original cannot have issued", lambda: int(begin(site.api)) > before + 100_000)
+
     def test_a_server_waits_after_a_gap_and_a_leap_until_the_time_is_confirmed(self):
         options = ["--backup-dir", "backups", "--lake", "lake", "--lake-retention", "2d"]
         site = Machines(self, options=[*options, "--backup-retention", "1d"])

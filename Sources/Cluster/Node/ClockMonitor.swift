@@ -107,6 +107,7 @@ final class ClockMonitor: NodeService, ClockGateway {
             clock.adopt(after)
             if let verdict = right.compareClocks(after.offsets, yields: after.yields), verdict.isNews { log(verdict) }
             log(from: before, to: after)
+            if after.hasLeapt(since: before) { for runner in base.groups.hosted { runner.mailbox.post(.renewTerm) } }
             guard after.standing != before.standing else { return }
             for runner in base.groups.hosted {
                 runner.mailbox.wake()

@@ -160,6 +160,7 @@ package final class Replica {
         case .poisoned(let mark, let reason): executor.notePoisoned(mark, reason: reason)
         case .changeMembers(let id, let change): members.accept(change, id)
         case .transferLeadership(let node): leadership.transfer(to: node, raft: &raft)
+        case .renewTerm: leadership.renewTerm(&raft)
         case .read(let id): reads.request(id, from: &raft, isDamaged: damage != nil)
         case .snapshotReported(let node, let succeeded): raft.reportSnapshot(to: node, succeeded: succeeded)
         case .unreachable(let node): raft.reportUnreachable(node)

@@ -37,6 +37,8 @@ package enum ReplicaInput: Sendable {
     case changeMembers(RequestID, MemberChange)
     /// An operator, or a node that is about to stop, wants another leader; nil picks the most up-to-date voter.
     case transferLeadership(to: NodeID?)
+    /// The machine may have resumed from an image with its memory, so a leader must not go on in its term.
+    case renewTerm
     /// Requests a read barrier, after which this replica's state shows everything acknowledged so far.
     case read(ReadRequestID)
     /// A follower has, or could not get, the snapshot it was offered.

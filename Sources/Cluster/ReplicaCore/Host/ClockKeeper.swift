@@ -75,6 +75,11 @@ package struct ClockKeeper: Sendable {
 
     package var date: WallTime { readings.steady + standing.correction }
     package var step: Int64 { readings.machine - date }
+
+    /// Whether the machine's clock has jumped forward, as it does after a machine has resumed from an image.
+    package func hasLeapt(since earlier: ClockKeeper) -> Bool {
+        step + standing.correction - earlier.step - earlier.standing.correction > 60_000
+    }
     package var hasGap: Bool { sinceTrusted > Self.longestFreeGap }
 
     /// How far each peer's date is ahead of this node's, for `LeaderEligibility`.

@@ -19,6 +19,12 @@ struct LeadershipPolicy {
         if let target = node ?? bestSuccessor(in: raft) { raft.transferLeadership(to: target) }
     }
 
+    func renewTerm(_ raft: inout RaftNode) {
+        guard raft.role == .leader else { return }
+        raft.stepDown()
+        raft.campaign()
+    }
+
     private func bestSuccessor(in raft: RaftNode) -> NodeID? {
         let sound = integrity.damage?.sources ?? []
         let alive = raft.status.peers.filter { $0.id != raft.id && !$0.isLearner && silence.isAlive($0.id, in: raft) }
