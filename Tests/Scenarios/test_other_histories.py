@@ -131,6 +131,18 @@ class RevertTests(unittest.TestCase):
         site.serve().back_up()
         self.assertEqual((site.status()["otherHistories"], len(site.announcements("earliest"))), ([], 1))
 
+    @long
+    def test_a_recovery_says_that_the_backups_reach_further(self):
+        site = Machines(self.addCleanup, nodes=3, key=True).serve()
+        site.cli("backup", "--server", site.apis[3].url)
+        site.kill_node(3)
+        backup = site.back_up()
+        site.add()
+        site.archived()
+        site.kill()
+        plan = site.attempt("recover", "--from", "node3", "--data", "new", "--wait", "1", "--confirm", "no")
+        self.assertRegex(plan.stdout, f"{Path(backup).name} reaches 20.*has work that the survivors lack")
+
 
 class EmptyMountPointTests(unittest.TestCase):
     def test_no_backup_goes_to_an_empty_mount_point_unasked(self):
