@@ -12,6 +12,7 @@ from contextlib import suppress
 from datetime import datetime
 from urllib.request import Request
 
+from change_models import boundary, scope, timer
 from event_stream import (
     ONE_TASK_EVENTS,
     READ,
@@ -26,6 +27,7 @@ from event_stream import (
     wait_until_archived,
 )
 from harness import PROJECT, SEED, Api, Server, binary_under_test, free_port, start_thalweg, temporary_folder, wait_for
+from projects import message, model
 from servers import OPENER
 from webdav import basic
 
@@ -225,6 +227,35 @@ class Stream(unittest.TestCase):
         alarms = [(kind(e), e["subject"], e["data"]["text"]) for e in self.news("alarm.silenced", "alarm.unsilenced")]
         self.assertEqual(alarms, [("alarm.silenced", "disk*", "known"), ("alarm.unsilenced", "disk*", "")])
 
+    def test_deployments_messages_and_timers(self):
+        paid = (
+            '<intermediateCatchEvent id="paid"><messageEventDefinition messageRef="m_paid"/></intermediateCatchEvent>'
+        )
+        wait = f'<intermediateCatchEvent id="pause">{timer("PT0.01S")}</intermediateCatchEvent>'
+        late = boundary("late", "sub", timer("P1D"))
+        text = model(
+            "triggered", "start sub pause end", scope("sub", "start_1 paid", paid), wait, late, roots=message("paid")
+        )
+        self.api.deploy({"triggered.bpmn": text, "note.txt": "a"})
+        deployed = {kind(event): event for event in self.news("process.*", "resource.*")}
+        sources = {name: event["source"] for name, event in deployed.items()}
+        self.assertEqual(
+            sources, {"process.deployed": "/processes/triggered", "resource.deployed": "/resources/note.txt"}
+        )
+
+        key = start(self.api, "triggered", variables={"key": "a"})
+        self.api.call("POST", "/v2/messages/publication", {"name": "paid", "correlationKey": "a"})
+        wait_for("the end", lambda: self.api.call("GET", f"/v2/process-instances/{key}")["endDate"])
+        found = [(kind(event), event["data"].get("elementId")) for event in self.news("message.*", "timer.*")]
+        expected = [("timer.scheduled", "late"), ("message.published", None), ("message.correlated", "paid")]
+        self.assertEqual(
+            found, [*expected, ("timer.canceled", "late"), ("timer.scheduled", "pause"), ("timer.fired", "pause")]
+        )
+
+        for event in deployed.values():
+            self.api.call("POST", f"/v2/resources/{event['subject']}/deletion", {})
+        self.assertCountEqual(self.kinds("process.*", "resource.*"), ["process.deleted", "resource.deleted"])
+
     def test_an_alarm_from_its_start_to_its_end(self):
         model = one_task("alarming")["alarming.bpmn"].replace('type="alarming"', 'type="thalweg:alarm"')
         self.api.deploy({"alarming.bpmn": model})
@@ -238,7 +269,9 @@ class Stream(unittest.TestCase):
         self.assertEqual(raised["data"]["severity"], "warning")
         self.api.call("POST", "/thalweg/v1/alarms/acknowledge", {"id": raised["subject"]})
         self.api.call("POST", path, request | {"action": "clear"})
-        later = [kind(event) for event in self.awaited(2, "alarm.*", lambda event: event["subject"] == raised["subject"])]
+        later = [
+            kind(event) for event in self.awaited(2, "alarm.*", lambda event: event["subject"] == raised["subject"])
+        ]
         self.assertEqual(later, ["alarm.acknowledged", "alarm.cleared"])
 
     def test_a_webhook_is_the_actor_of_its_run(self):
@@ -378,6 +411,7 @@ class Durability(unittest.TestCase):
         old = latest(api)
         api.deploy(one_task("aged"))
         finish(api, "aged")
+        running = start(api, "aged")
         # What is only in the log would get into a partition of the later time.
         wait_until_archived(self.folder / "data", "aged")
         self.server.stop()
@@ -388,6 +422,8 @@ class Durability(unittest.TestCase):
         key = finish(api, "aged")
         for cursor in (recent, "earliest"):
             self.assertEqual(outline(read(api, cursor)[0], key), ONE_TASK_EVENTS)
+        story = api.call("GET", f"/thalweg/v1/process-instances/{running}/story")
+        self.assertEqual((story["gaps"], story["items"][0]["action"]), (["EVENTS"], "instance.created"))
 
     def test_the_oldest_events_go_when_the_history_is_too_large(self):
         api = self.serve("data", "--history-megabytes", "8")

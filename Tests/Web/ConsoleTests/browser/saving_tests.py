@@ -86,6 +86,30 @@ class SavingTests(BrowserTest):
         expect(page.locator(".heading")).to_contain_text("The latest version is 4")
         expect(page.locator(".code-block")).to_contain_text("Second")
 
+    def test_the_dialog_rehearses_a_change_and_the_example_tells_its_story(self):
+        def route(last):
+            return model(
+                "route",
+                f'<startEvent id="s"/><sequenceFlow id="f" sourceRef="s" targetRef="{last}"/><task id="{last}"/>',
+            )
+
+        self.api.deploy(route("old"))
+        key = self.api.ask("POST", "/v2/process-instances", {"processDefinitionId": "route"})["processInstanceKey"]
+        page = self.open(self.node, "editor")
+        choose_file(page, "route.bpmn", route("new"))
+        press(page, "Deploy")
+        report = page.locator("dialog .rehearsal")
+        expect(report).to_contain_text("1 × goes to new instead of old")
+        self.look(page, "rehearsal")
+        address = report.get_by_role("link", name=key).get_attribute("href")
+        tick(page.locator("dialog").get_by_label("Use my version anyway"))
+        answer(page, "Deploy")
+        self.go(page, address.removeprefix("#/"))
+        expect(page.get_by_role("table", name="Who did what").locator("tbody tr")).to_contain_text(
+            ["Started", "Completed"]
+        )
+        self.look(page, "story")
+
     def test_a_draft_follows_its_person_and_two_tabs_lose_nothing(self):
         page = self.open(self.node, "editor/new-bundle")
         source = page.get_by_label("Source of the bundle")
