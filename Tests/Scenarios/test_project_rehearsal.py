@@ -148,6 +148,22 @@ class Rehearsals(Case):
         self.assertEqual(self.rehearse(changed), ((0, 0, 1), [(1, "NEW_STEP", "b", None)]))
         self.assertFalse(target.exists())
 
+    def test_versions_that_are_named_by_number_or_tag(self):
+        for number in (1, 2):
+            tag = f'<extensionElements><zeebe:versionTag value="v{number}"/></extensionElements>'
+            schema = json.dumps({"type": "integer", "minimum": number})
+            self.api.deploy({"tagged.bpmn": model("tagged", f"start end{number}", tag), "count.schema.json": schema})
+
+        def pinned(last):
+            bound = call("sub", "tagged").replace("/>", ' bindingType="versionTag" versionTag="v1"/>')
+            typed = '<dataObject id="n" name="n" itemSubjectRef="item"/>'
+            item = '<itemDefinition id="item" structureRef="count@2"/>'
+            return model("pinned", f"start sub {last}", bound, typed, roots=item)
+
+        Instance.start(self.api, pinned("end"), variables={"n": 5})
+        self.addCleanup(self.folder.write, {"pinned.bpmn": None})
+        self.assertEqual(self.rehearse({"pinned.bpmn": pinned("xor end")}), ((1, 0, 0), []))
+
     def test_the_change_is_not_blamed_for_what_an_operator_did(self):
         instance = Instance.start(self.api, model("moved", "start a b c end"))
         move = {"sourceElementInstruction": {"sourceElementId": "a"}, "targetElementId": "c"}

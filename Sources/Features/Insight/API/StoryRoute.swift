@@ -24,7 +24,7 @@ struct StoryRoute {
         "Get who did what to an instance",
         needs: .login,
         audit: .processInstance,
-        query: ["after?": .name],
+        query: ["after?": .name, "consistency?": .consistency],
         gives: ["items": [StoryLine.shape], "cursor": .text, "hasMore": .boolean, "gaps": [.text]],
         note: "Send `cursor` as `after` for the rest, and for what happens later. See [stories](identity.md#stories)"
     ) { call in

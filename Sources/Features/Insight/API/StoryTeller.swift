@@ -108,7 +108,10 @@ enum StoryTeller {
         let (ended, begun) = (names("element.terminated"), names("element.activated"))
         let isCanceled = begun.isEmpty && request.last { $0.type.hasPrefix("instance.") }?.type == "instance.terminated"
         guard !isCanceled, !ended.isEmpty || !begun.isEmpty else { return lines }
-        var moved = first.line("instance.modified", "\(ended.isEmpty ? "–" : ended) → \(begun.isEmpty ? "–" : begun)")
+        var moved = first.line(
+            "instance.modified",
+            [ended, begun].map { $0.isEmpty ? "–" : $0 }.joined(separator: " → ")
+        )
         moved.elementID = nil
         return lines + [moved]
     }

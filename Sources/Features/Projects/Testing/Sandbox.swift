@@ -35,7 +35,7 @@ final class Sandbox {
 
     /// - Parameter variables: the tenant's cluster variables.
     /// - Throws: `Rejection` if the server would refuse the deployment.
-    init(_ resources: [DeploymentResource], variables: JSONObject) throws {
+    init(_ resources: [DeploymentResource], variables: JSONObject, after earlier: EarlierVersions) throws {
         let catalogue = Catalogue([.processEngine, .changes, .services, .clusterState])
         var modules = ModuleEnvironment()
         var engine = EngineEnvironment(modelReader: models, timeZoneRules: SystemTimeZones())
@@ -54,6 +54,12 @@ final class Sandbox {
             )
             try send(.changeSetting(.create, .variable(row)))
         }
+        for type in earlier.types {
+            try state.rows(FileVersionRecord.self).put(type.version)
+            try state.rows(ResourceRecord.self).put(type.content)
+        }
+        // One that needs other files is missed only by the instances that reach it.
+        for file in earlier.tagged { _ = try? send(.deploy(resources: [file], tenantID: defaultTenantID)) }
         try send(.deploy(resources: resources, tenantID: defaultTenantID))
         try state.commit(StatePosition(appliedIndex: LogIndex.zero.next, time: now, keyCounter: memory.keyCounter))
     }

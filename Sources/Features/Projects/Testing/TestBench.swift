@@ -23,15 +23,19 @@ package final class TestBench {
     package private(set) var warnings: [String] = []
 
     /// - Parameter resources: with bundles compiled.
-    package init(_ resources: [DeploymentResource], variables: JSONObject) throws {
+    package init(
+        _ resources: [DeploymentResource],
+        variables: JSONObject,
+        after earlier: EarlierVersions = EarlierVersions()
+    ) throws {
         do {
-            sandbox = try Sandbox(resources, variables: variables)
+            sandbox = try Sandbox(resources, variables: variables, after: earlier)
         } catch let rejection as Rejection {
             throw ClientFailure.usage(rejection.reason)
         }
         let reader = sandbox.environment.modelReader
         processes = try sandbox.all(DefinitionRecord.self).flatMap { definition in
-            try resources.filter { $0.name == definition.resourceName }.flatMap { resource in
+            try (resources + earlier.tagged).filter { $0.name == definition.resourceName }.flatMap { resource in
                 try reader.models(in: resource.content, resourceName: resource.name)
                     .filter { $0.id == definition.processID }
                     .map { Process(model: $0, definitionKey: definition.key, resource: resource) }

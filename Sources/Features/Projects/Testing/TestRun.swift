@@ -52,7 +52,7 @@ final class TestRun {
     /// Without a none start event, a timer start event fires at once, and other events are left to the steps.
     func start() throws {
         try bench.require(test.subject, among: bench.processes.map(\.model.id), as: "process")
-        guard let process = bench.processes.first(where: { $0.model.id == test.subject }) else { return }
+        guard let process = bench.processes.last(where: { $0.model.id == test.subject }) else { return }
         definitionKey = process.definitionKey
         for id in test.startElements { try bench.require(id, among: process.model.elements.map(\.id), as: "element") }
         let isAsked = test.input != nil || !test.startElements.isEmpty

@@ -67,6 +67,7 @@ final class DeployedFiles {
 
 /// What a server counts versions of.
 struct DeployedID: Hashable {
+    static let typeSuffix = ".schema.json"
     private static let process = "process"
 
     let kind: String

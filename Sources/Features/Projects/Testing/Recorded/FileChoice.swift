@@ -17,7 +17,8 @@ struct Words {
     func mayUse(_ id: DeployedID) -> Bool {
         if id.kind == ResourceKind.service.rawValue, contains("serviceNode") { return true }
         if id.kind == ResourceKind.decisionRequirements.rawValue, contains("importType") { return true }
-        let name = id.name.hasSuffix(".schema.json") ? id.name.dropLast(".schema.json".count) : id.name[...]
+        let name =
+            id.name.hasSuffix(DeployedID.typeSuffix) ? id.name.dropLast(DeployedID.typeSuffix.count) : id.name[...]
         return Self.split(Array(name.utf8)).allSatisfy(words.contains)
     }
 
@@ -65,7 +66,8 @@ struct FileChoice {
         }
         var all = words.contains("vars") ? try await deployed.clusterVariables() : JSONObject()
         for member in variables.members { all.set(member.key, member.value) }
-        return try TestBench(resources, variables: all)
+        let earlier = try await EarlierVersions(for: resources, words: words, among: deployed)
+        return try TestBench(resources, variables: all, after: earlier)
     }
 
     private mutating func add(_ row: JSONValue) async throws {

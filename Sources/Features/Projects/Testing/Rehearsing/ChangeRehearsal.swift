@@ -53,7 +53,7 @@ package final class ChangeRehearsal {
         // Plain files use no others, except for data types.
         for row in deployed.latest where !changed.isEmpty && !given.contains(DeployedID(row)) {
             let id = DeployedID(row)
-            guard !id.kind.isEmpty || id.name.hasSuffix(".schema.json") else { continue }
+            guard !id.kind.isEmpty || id.name.hasSuffix(DeployedID.typeSuffix) else { continue }
             unchanged.append(([id], try await deployed.content(of: row)))
         }
         processIDs = Self.affected(by: changed, among: unchanged).filter(\.isProcess).map(\.name).sorted()

@@ -83,8 +83,8 @@ async function request(method, path, { body, signal, headers, cluster, time = qu
 /**
  * Asks the node. A cluster without a majority still tells what it last knew: then `onStale` is called.
  * @param {string} path
- * @param {{body?: object, signal?: AbortSignal, isStale?: boolean, onStale?: () => void}} [options] with a body it is a
- *     search; `isStale` asks at once for what the node last knew
+ * @param {{body?: object, signal?: AbortSignal, time?: number, isStale?: boolean, onStale?: () => void}} [options]
+ *     with a body it is a search; `isStale` asks at once for what the node last knew
  */
 export async function query(path, { isStale, onStale, ...options } = {}) {
     const method = options.body ? 'POST' : 'GET';

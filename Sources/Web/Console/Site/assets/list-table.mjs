@@ -21,6 +21,7 @@ import { t } from './text.mjs';
  * @property {(item: any) => string} key
  * @property {Record<string, string>} [sorts] the fields by which the server sorts, by the key of a column's title.
  *     The page's search must use `pageAt`
+ * @property {boolean} [isWide]
  * @property {any} [paging] the pager, if there are other pages
  * @property {boolean} [isCut] whether there are more items, which no pager leads to
  * @property {number} [shown] how many of the items to show

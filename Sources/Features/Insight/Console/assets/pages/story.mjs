@@ -3,9 +3,9 @@
 import { query } from '../api.mjs';
 import { h } from '../element.mjs';
 import { listTable } from '../list-table.mjs';
-import { card, exactTime, link } from '../parts.mjs';
+import { card, exactTime, link, word } from '../parts.mjs';
 import { linkTo } from '../route.mjs';
-import { hasText, t } from '../text.mjs';
+import { t } from '../text.mjs';
 
 /**
  * Asks for what has happened since the last answer. The page does not wait, because a long life takes long to read.
@@ -49,7 +49,7 @@ export function story(console) {
         key === route.key
             ? (data.drawn.model?.elements.get(id)?.name ?? id ?? '')
             : [link(key, linkTo('instance', key)), id && ` ${id}`];
-    const action = (/** @type {any} */ line) => (hasText(`story.${line.action}`) ? t(`story.${line.action}`) : line.action);
+    const action = (/** @type {any} */ line) => word('story', line.action);
     return card(
         t('story.title'),
         local.story.gaps.map((/** @type {string} */ gap) => h('p', { class: 'more' }, t(`story-gap.${gap}`))),
