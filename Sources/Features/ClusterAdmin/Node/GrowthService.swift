@@ -33,6 +33,8 @@ package struct GrowthService: Service {
                     health.report(nil, by: finding.id)
                 }
             }
+            // The keeper of a single server has nothing to do, and a service that ends stops the node.
+            try await stopRequested()
         }
     }
 
