@@ -42,7 +42,7 @@ struct ModelChanges: EnginePart, EmitsEvents, QueuesSteps, UsesTransaction, Uses
         let held = Set(touched.compactMap { change.anchors[$0] }).sorted()
         for scope in held { try emit(ElementFlowStarted(key: scope)) }
         try withdraw(change)
-        if instance.isSuspended { try rescheduleHeldTimers(of: instance.key) }
+        let due = try instance.isSuspended ? rescheduleHeldTimers(of: instance.key) : []
         let kept = try change.kept.compactMap { try state.elementInstance($0.key) }
         try migrations.migrate(instance, with: kept, by: change.plan)
         for record in change.compensable where try state.rows(CompensationRecord.self).get(record.key) == nil {
@@ -56,6 +56,7 @@ struct ModelChanges: EnginePart, EmitsEvents, QueuesSteps, UsesTransaction, Uses
         } catch let failure as StepFailure {
             throw Rejection(.invalidState, "The instance cannot continue with the new model: \(failure.message)")
         }
+        try holdAgain(due)
         for scope in held {
             try emit(FlowsDropped(scope: scope, count: 1))
             enqueue(.childEnded(scope: scope))
@@ -117,14 +118,27 @@ struct ModelChanges: EnginePart, EmitsEvents, QueuesSteps, UsesTransaction, Uses
         for condition in conditions { try emit(ConditionSubscriptionOpened(condition)) }
     }
 
-    /// Timers that came due during a suspension are migrated like all others, and are then held again.
-    private func rescheduleHeldTimers(of instance: Key) throws {
-        for held in try state.heldInput(of: instance) where !held.timers.isEmpty {
+    /// Timers that came due during a suspension are migrated like all others.
+    ///
+    /// - Returns: the input that they were held in.
+    private func rescheduleHeldTimers(of instance: Key) throws -> [HeldInputRecord] {
+        let inputs = try state.heldInput(of: instance).filter { !$0.timers.isEmpty }
+        for held in inputs {
             try emit(HeldInputTaken(held.key))
             for timer in held.timers {
                 let host = try timer.elementInstanceKey.flatMap { try state.elementInstance($0) }
                 if host?.state.isFinal == false { try emit(TimerScheduled(timer)) }
             }
+        }
+        return inputs
+    }
+
+    /// Those that are still due get their old places, so that nothing overtakes them when the instance is resumed.
+    private func holdAgain(_ inputs: [HeldInputRecord]) throws {
+        for var held in inputs {
+            held.timers = try held.timers.compactMap { try state.timer($0.key) }.filter { $0.dueAt <= now }
+            for timer in held.timers { try emit(TimerRemoved(key: timer.key, isTriggered: false)) }
+            if !held.timers.isEmpty { try emit(InputHeld(held)) }
         }
     }
 
