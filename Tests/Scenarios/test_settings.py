@@ -181,7 +181,7 @@ class SingleServer(unittest.TestCase):
         api.call("PUT", f"{own}/schedules/hook", {"processDefinitionId": "one-task", "webhook": {"secret": SECRET}})
         headers = {name: "{{secrets." + name + "}}" for name in names[::16]}
         api.call("PUT", f"{own}/subscriptions/all", {"webhook": {"url": receiver.url, "secret": SECRET, "headers": headers}})
-        site.write_channel(type="syslog", match=["nothing"])
+        site.write_channel(type="syslog", match=["process:nothing"])
         site.cli("settings", "set", "alarms", "alarms.json")
 
         file, new = site.root / "secrets.key", os.urandom(32).hex()
@@ -240,14 +240,14 @@ class Cluster(unittest.TestCase):
 
         # Node 2 misses both changes, and cannot use the first.
         site.halt(2)
-        site.write_channel(type="syslog", minimumSeverity="critical", match=["nothing"])
+        site.write_channel(type="syslog", minimumSeverity="critical", match=["process:nothing"])
         self.assertIn("node 2 did not answer", site.cli("settings", "set", "alarms", "alarms.json").stdout)
         self.assertIn("restart node 1", site.cli("settings", "set", "auth", "true").stdout)
         site.apis[2] = site.start_node(2)
         site.wait_for_alarm("settings-unusable:node-2")
         site.wait_for_alarm("settings-differ:secrets-key-file")
         site.cli("settings", "unset", "alarms")
-        site.write_channel(type="syslog", match=["nothing"])
+        site.write_channel(type="syslog", match=["process:nothing"])
         self.assertIn("The change is refused, as node 2 could not start", site.refusal("set", "alarms", "alarms.json"))
         site.cli("settings", "unset", "auth")
         site.halt(2)
