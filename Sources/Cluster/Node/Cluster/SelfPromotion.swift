@@ -32,7 +32,8 @@ package enum SelfPromotion {
     static func run(folder: DataFolder, administration: NodeAdministration, logger: Logger) async {
         let path = "\(folder.path)/\(fileName)"
         guard access(path, F_OK) == 0 else { return }
-        defer { administration.groups.placement.isJoining.store(false, ordering: .relaxed) }
+        // A node that stops is still joining when it returns.
+        defer { if !Task.isCancelled { administration.groups.placement.isJoining.store(false, ordering: .relaxed) } }
         if asksForRole(in: folder.path), await awaitRole(administration) {
             unlink(path)
             return logger.notice("caught up and joined the main site")

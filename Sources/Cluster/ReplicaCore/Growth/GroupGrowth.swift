@@ -49,8 +49,9 @@ package struct GroupGrowth: Sendable {
         let leaders = table.groups.map(survey.directory.leader)
         let working = table.groups.filter { !table.drainedGroups.contains($0) }
         let isWhole = survey.members.allSatisfy(survey.directory.isPresent) && !leaders.contains(nil)
-        let idle = staying.filter { node in !working.contains { survey.directory.leader(of: $0) == node } }
-        let isCounted = isWhole && idle.contains(where: survey.takesReplicas)
+        let usable = staying.filter(survey.takesReplicas)
+        let hasIdleNode = usable.contains { node in !working.contains { survey.directory.leader(of: $0) == node } }
+        let isCounted = isWhole && hasIdleNode && usable.count > table.replicationFactor
         var isDue = false
         for group in working {
             let isBusy = isCounted && loads[group] ?? 0 >= Self.busyPercent
@@ -60,7 +61,7 @@ package struct GroupGrowth: Sendable {
         }
         guard isDue else { return nil }
         busy = [:]
-        let total = min(GroupCounts.limit, staying.count(where: survey.takesReplicas) + table.drainedGroups.count)
+        let total = min(GroupCounts.limit, usable.count + table.drainedGroups.count)
         return total > table.rows.count ? total : nil
     }
 }

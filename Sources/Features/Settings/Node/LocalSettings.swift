@@ -157,6 +157,8 @@ final class LocalSettings: Sendable {
                 state.layers = next
                 state.awaitsCopy = false
             }
+            // They alone are no reason to start again.
+            try? applyLive(host.check(next), next)
         }
     }
 
@@ -169,14 +171,19 @@ final class LocalSettings: Sendable {
         if withCopy { try keep(layers.stored) }
     }
 
+    private func applyLive(_ opened: OpenedOptions, _ layers: OptionLayers) throws {
+        try host.applyLive?(opened, node)
+        let values = layers.values
+        for declaration in layers.declarations where declaration.traits.isLive {
+            state.withLock { $0.inForce[declaration.name] = values[declaration.name] }
+        }
+    }
+
     /// Puts those settings in force that need no restart.
     private func reloadFiles(from opened: OpenedOptions, _ layers: OptionLayers) throws {
         let (inForce, reload) = state.withLock { ($0.inForce, $0.reload) }
         let values = layers.values
-        try host.applyLive?(opened, node)
-        for declaration in layers.declarations where declaration.traits.isLive {
-            state.withLock { $0.inForce[declaration.name] = values[declaration.name] }
-        }
+        try applyLive(opened, layers)
         // After a rotation of the secrets key, the same content has another ciphertext.
         for (name, content) in host.start.opened.contents where layers[name]?.traits.blank == nil {
             if opened.contents[name] == content { state.withLock { $0.inForce[name] = values[name] } }
