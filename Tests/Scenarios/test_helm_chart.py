@@ -22,6 +22,16 @@ class ChartTests(unittest.TestCase):
         self.assertEqual(text.count('args: ["--a","1000000","0.5","true"]'), 2)
         self.assertEqual(text.count('{"name":"A","value":"5"}'), 2)
 
+    def test_keda_scales_by_the_jobs_that_the_runners_take(self):
+        self.assertNotIn("keda.sh", self.render({}) + self.render({"runner": {"keda": None}}))
+        options = ["--label", "plant", "--label=gpu", "--parallel", 4]
+        text = self.render({"runner": {"replicas": 0, "options": options, "keda": {"enabled": True}}})
+        url = "https://thalweg.default.svc:8080/thalweg/v1/runners/backlog?type=thalweg%3A%2A&label=%2Cplant%2Cgpu"
+        for part in (f'url: "{url}"', 'targetValue: "4"', "minReplicaCount: 0", "maxReplicaCount: 10"):
+            self.assertIn(part, text)
+        # An upgrade would otherwise reset the number of runners.
+        self.assertEqual(text.count("  replicas: "), 1)
+
     def test_the_files_of_runners_have_one_source(self):
         claim = {"persistentVolumeClaim": {"claimName": "a"}}
         for files in (claim, claim | {"emptyDir": {}}):

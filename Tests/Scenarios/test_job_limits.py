@@ -53,6 +53,19 @@ class Case(unittest.TestCase):
     def complete(self, job):
         change(self.api.send, "POST", f"/v2/jobs/{job['jobKey']}/completion")
 
+    def check_backlog(self):
+        def expect(waiting, running):
+            counts = {"total": waiting + running, "waiting": waiting, "running": running}
+            wanted = counts | {"items": [counts | {"type": self.kind, "label": ""}]}
+            wait_for(str(counts), lambda: self.api.call("GET", f"/thalweg/v1/runners/backlog?type={self.kind}") == wanted)
+
+        keys = [self.start() for _ in range(9)]
+        change(self.api.send, "POST", f"/v2/process-instances/{keys[0]}/suspension")
+        self.take_one(count=1)
+        expect(7, 1)
+        self.limit(concurrency=3)
+        expect(2, 1)
+
     def work_off(self, count):
         """Several workers on all nodes. Returns the most jobs that they held at once, and the activation times."""
         cursor, lock, held, done, peak = latest(self.api), threading.Lock(), set(), set(), [0]
@@ -219,6 +232,9 @@ class ThreeGroups(Case):
     @classmethod
     def setUpClass(cls):
         cls.prepare(start_cluster(cls.addClassCleanup))
+
+    def test_the_backlog_has_what_another_worker_could_take(self):
+        self.check_backlog()
 
     def test_rate_and_concurrency(self):
         self.assertEqual({int(key) >> 51 for key in self.check_rate_and_concurrency()}, {1, 2, 3})

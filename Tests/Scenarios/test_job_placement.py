@@ -84,6 +84,26 @@ class PlacementCase(unittest.TestCase):
         wait_for(kind, lambda: [row for row in self.api.call("GET", f"{OWN}/alarms")["items"] if row["kind"] == kind])
 
 
+class BacklogTests(PlacementCase):
+    def test_labels_count_apart_and_forwarded_jobs_not_at_all(self):
+        self.serve()
+        self.deploy("labelled", {"id": "last", "shell": ["true"], "runner": "plant"})
+        self.deploy("plain", {"id": "last", "shell": ["true"]})
+        for name in ("labelled", "labelled", "plain", "plain"):
+            self.start(name)
+        body = {"type": "thalweg:shell", "timeout": 600_000, "maxJobsToActivate": 1, "withLease": True}
+        (job,) = self.api.call("POST", "/v2/jobs/activation", body)["jobs"]
+        self.api.call("POST", f"{OWN}/jobs/{job['jobKey']}/forwarding", {"jobLeaseToken": job["jobLeaseToken"], "address": "home"})
+
+        def backlog(query):
+            return [(item["type"], item["label"], item["total"]) for item in self.api.call("GET", f"{OWN}/runners/backlog?{query}")["items"]]
+
+        both = [("thalweg:shell", "plant", 2), ("thalweg:shell", "", 1)]
+        wait_for("the backlog", lambda: backlog("type=thalweg:*&label=%2Cplant") == both)
+        self.assertEqual([backlog("label=plant"), backlog("label="), backlog("type=thalweg:http")], [both[:1], both[1:], []])
+        self.assertEqual(self.api.send("GET", f"{OWN}/runners/backlog?labels=plant")[0], 400)
+
+
 class HomeTests(PlacementCase):
     def test_runs_use_the_oldest_disk_and_jobs_find_the_runner_that_may_do_them(self):
         self.serve("--groups", "3")

@@ -29,6 +29,14 @@ node:
 
 runner:
   replicas: 1
+  # Lets KEDA add runners to those replicas while jobs wait. See "Scale runners" in docs/guides/runners.md.
+  keda:
+    enabled: false
+    maxReplicas: 10
+    # The job types that count. Default: all built-in ones.
+    types: []
+    # The nodes' name in their certificates. Default: RELEASE.NAMESPACE.svc.
+    host: ""
   # A Secret with the key "token". Runners start once it exists.
   tokenSecret: thalweg-runner
   # Further options of "thalweg runner", such as --allow-host.

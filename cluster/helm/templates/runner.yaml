@@ -4,7 +4,9 @@ metadata:
   name: {{ .Release.Name }}-runner
   labels: {{- include "thalweg.labels" . | nindent 4 }}
 spec:
+  {{- if not (.Values.runner.keda).enabled }}
   replicas: {{ .Values.runner.replicas }}
+  {{- end }}
   selector:
     matchLabels: {{- include "thalweg.labels" . | nindent 6 }}
       app.kubernetes.io/component: runner
