@@ -13,7 +13,18 @@ import unittest
 import urllib.error
 import urllib.request
 
-from harness import PROJECT, TIMEOUT_SECONDS, binary_under_test, free_port, make_certificate, temporary_folder, wait_for
+from buckets import SECRET, Bucket, without_s3
+from harness import (
+    PROJECT,
+    TIMEOUT_SECONDS,
+    binary_under_test,
+    free_port,
+    long,
+    make_certificate,
+    temporary_folder,
+    wait_for,
+)
+from subscribers import Receiver
 
 PASSWORD = "a long enough password"
 ONE_TASK = PROJECT / "docs/examples/one-task.bpmn"
@@ -335,6 +346,7 @@ class SetupTests(unittest.TestCase):
         self.assertIn(("DNS", "flow.example.com"), new.presented()["subjectAltName"])
         self.assertIn("not copied: --alarms.", " ".join(restored["warnings"]))
         self.assertEqual(new.get("/cluster/hold")["cause"], "TRIAL")
+        self.assertEqual(restored["revokedTokens"], [])
         new.cli("hold", "lift")
         self.assertIn("ACTIVE", new.cli("instance", instance))
         self.assertEqual((new.keys / "secrets.key").read_text().strip(), (old.home / "secrets.key").read_text())
@@ -359,6 +371,63 @@ class SetupTests(unittest.TestCase):
             for site in ("south", "main"):
                 wait_for(f"the switch-over to {site}", lambda site=site: new.run("cluster", "switch-over", "--to", site).returncode == 0)
             self.assertEqual(new.roles(), {1: "voter", 2: "learner"})
+
+    @long
+    def test_one_command_turns_backups_on_and_one_on_each_machine_restores(self):
+        first, second = nodes = self.machines(2)
+        bucket, pager = Bucket(self.addCleanup, real=False), Receiver(self.addCleanup)
+        for node in nodes:
+            node.environment = without_s3(node.environment)
+        with_key = first.environment | bucket.environment("THALWEG_BACKUP_")
+        channel = {"name": "pager", "type": "webhook", "url": pager.url, "secret": "whsec_" + "a" * 32}
+        (first.home / "alarms.json").write_text(json.dumps({"channels": [channel]}))
+        old = first.setup("--admin", "ada", "--", "--alarms", "alarms.json")
+        first.start().wait_until_ready()
+        second.setup("--join", old["token"])
+        second.start().wait_until_ready()
+        wait_for("two voters", lambda: first.roles() == {1: "voter", 2: "voter"})
+        old_context = (first.home / "contexts.json").read_text()
+        enable = ["backup", "enable", "--accept-pause"]
+
+        self.assertIn(f'ReadWritePaths="-{first.home}/50%% full"', first.run(*enable, first.home / "50% full").stderr)
+        self.assertIn("needs credentials", first.run(*enable, "s3://bucket/a").stderr)
+        wrong = with_key | {"THALWEG_BACKUP_SECRET_ACCESS_KEY": "wrong"}
+        self.assertIn("cannot be used", first.run(*enable, "s3://bucket/a", env=wrong).stderr)
+        said = first.cli(*enable, "s3://bucket/a", env=with_key)
+
+        self.assertIn("to s3://bucket/a/", said)
+        wait_for("a verified backup", lambda: second.get("/backups")["verifiedBackup"])
+        shown = said + first.cli("settings", "--json") + (first.home / "log").read_text()
+        stored = b"".join(path.read_bytes() for path in first.data.glob("settings/*"))
+        self.assertNotIn(SECRET.encode(), shown.encode() + stored)
+
+        restore = ["--admin", "ada", "--kit", old["recoveryKit"], "--restore", "s3://bucket/a", "--set-aside"]
+        self.assertIn("A server is running", first.refusal(*restore, env=with_key))
+        self.assertIn("excludes --set-aside", first.refusal(*restore, "--trial"))
+        first.stop()
+        new = json.loads(first.cli(*first.setting_up(["--json", *restore]), env=with_key))
+        first.start().wait_until_ready()
+
+        self.assertEqual(new["revokedTokens"], ["set-up of node 1"])
+        (first.home / "old.json").touch(0o600)
+        (first.home / "old.json").write_text(old_context)
+        self.assertNotEqual(first.run("instances", env=first.environment | {"THALWEG_CONFIG": "old.json"}).returncode, 0)
+        self.assertEqual(first.get("/cluster/hold")["cause"], "RESTORED")
+
+        def cleared():
+            events = [event for event in pager.accepted if event["source"].endswith(old["clusterId"])]
+            return {event["subject"] for event in events if "restored copy" in event["data"]["text"]}
+
+        self.assertEqual(cleared(), set())
+        second.stop()
+        joined = second.setup("--join", new["token"], "--set-aside")
+        self.assertNotIn("credentials", str(joined["warnings"]))
+        self.assertEqual(second.setup("--join", new["token"], "--set-aside")["nodeId"], joined["nodeId"])
+        second.start().wait_until_ready()
+
+        wait_for("the clearing", lambda: cleared() >= {"quorum-lost:cluster", "node-down:node-1", "node-down:node-2"})
+        first.cli("backup")
+        self.assertEqual([len(list(node.home.glob(f"data.old-{old['clusterId']}/identity"))) for node in nodes], [1, 1])
 
     def test_a_repetition_outlasts_the_server_of_the_interrupted_run(self):
         (node,) = self.machines(1)

@@ -14,7 +14,7 @@ steps:
 """
 READ = "name: read\ninputs: {path: string}\nsteps: [{id: got, file: {action: read, path: =path}}]\noutputs: {text: =got.content}\n"
 FILES = ["/srv/south/marked.txt", "/srv/drop/@south/marked.txt"]
-PLACES = "/var/lib/thalweg* /etc/thalweg /srv /backup /tmp /var/tmp /var/log"
+PLACES = "/var/lib/thalweg* /etc/thalweg /srv /var/backups /tmp /var/tmp /var/log"
 
 
 def check(test, site):
@@ -48,7 +48,7 @@ def check(test, site):
     with test.subTest("a backup"):
         backup = json.loads(site.shell(1, "thalweg backup --json"))["path"]
         machine = next(machine for machine in site.numbers if attempt(f"test -d {backup} && echo here", machine))
-        test.assertEqual(attempt(f"grep -rlF {MARKER} /backup/thalweg", machine), "")
+        test.assertEqual(attempt(f"grep -rlF {MARKER} /var/backups/thalweg", machine), "")
         restore = f"thalweg restore --from {backup} --data copy --trial"
         test.assertIn("is encrypted", attempt(restore, machine))
         site.shell(machine, "cat > kit", typed=site.shell(1, "thalweg cluster recovery-kit newest.kit >&2; cat newest.kit"))

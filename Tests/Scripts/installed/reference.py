@@ -40,8 +40,10 @@ class Reference(Machines):
         super().__init__(add_cleanup, 3, package)
         self.follow("from-package", GUIDES / "cluster.md", HERE / "three-of-each.md")
         self.follow("before-backups", HERE / "reference.md")
-        self.follow("backups", GUIDES / "backup.md")
-        self.follow("backups-on", GUIDES / "backup.md")
+        if "backup enable" in self.shell(1, "thalweg backup --help"):
+            self.turn_on_backups()
+        else:
+            self.follow("earlier-backups", HERE / "reference.md")
         self.follow("after-backups", HERE / "reference.md")
         self.token = self.shell(1, "thalweg tokens create").strip()
         self.authority = self.shell(1, "cat /etc/thalweg-ca.pem")
@@ -55,6 +57,10 @@ class Reference(Machines):
         for port, target in {5432: self.postgres.port, 587: self.smtp.ports["starttls"], 143: self.imap.port}.items():
             publish(port, target)
         self.tenants = [Tenant(self, *tenant) for tenant in TENANTS]
+
+    def turn_on_backups(self):
+        said = self.follow("backups", GUIDES / "backup.md")
+        assert "backups are on" in said, said
 
     def client(self, token, machine=None):
         """By default, of a machine that has power."""

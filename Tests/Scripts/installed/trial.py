@@ -65,15 +65,18 @@ class Trial(unittest.TestCase):
     def test_the_reference_installation(self):
         self.site = site = Reference(self.addCleanup, self.previous or PACKAGE)
         self.upgrade()
+        site.turn_on_backups()
         for tenant in site.tenants:
             examples.prepare(tenant)
         self.work()
         self.lose_a_machine()
+        old_token = site.shell(2, "grep ^THALWEG_TOKEN= /etc/thalweg/runner.env").strip()
         site.follow(
             "from-package", HERE / "after-the-cluster-guide.md", GUIDES / "backup.md", HERE / "three-of-each.md"
         )
         for machine in site.numbers:
             site.wait_for_runner(machine)
+        self.assertIn("refused", site.shell(1, f"{old_token} thalweg runners || echo refused"))
         closed.check(self, site)
 
     def upgrade(self):

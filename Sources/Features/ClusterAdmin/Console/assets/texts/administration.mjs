@@ -114,9 +114,9 @@ export const administrationTexts = {
             'dann reihum neu.',
     ],
     'backups.folder-hint': [
-        'A folder on another disk or a share, such as /backup/thalweg, or s3://bucket/prefix. Under systemd, ' +
-            'the folder must be in the unit’s ReadWritePaths on every node.',
-        'Ein Ordner auf einer anderen Platte oder Freigabe, etwa /backup/thalweg, oder s3://bucket/prefix. ' +
-            'Unter systemd muss der Ordner auf jedem Knoten in ReadWritePaths stehen.',
+        'A folder on another disk or a share, such as /var/backups/thalweg, or s3://bucket/prefix. Under systemd, ' +
+            'any other folder must be in the unit’s ReadWritePaths on every node.',
+        'Ein Ordner auf einer anderen Platte oder Freigabe, etwa /var/backups/thalweg, oder s3://bucket/prefix. ' +
+            'Unter systemd muss jeder andere Ordner auf jedem Knoten in ReadWritePaths stehen.',
     ],
 };
