@@ -93,7 +93,7 @@ class UpgradeNoticeTests(unittest.TestCase):
         for name, (kind, settings) in CONNECTIONS.items():
             api.call("PUT", f"/thalweg/v1/connections/{name}", {"type": kind, "settings": settings})
         self.receiver = Receiver(self.addCleanup)
-        pager = {"name": "pager", "type": "slack", "url": self.receiver.url, "match": ["held", "runs-failed"]}
+        pager = {"name": "pager", "type": "alertmanager", "url": self.receiver.url, "match": ["held", "runs-failed"]}
         api.call("PATCH", "/thalweg/v1/settings", {"set": [{"name": "alarms", "value": json.dumps({"channels": [pager]})}]})
         self.thalweg.binary = binary_under_test()
 
