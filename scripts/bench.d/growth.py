@@ -10,6 +10,7 @@ import sys
 import time
 from collections.abc import Callable
 from contextlib import ExitStack
+from functools import partial
 from importlib import import_module
 from pathlib import Path
 from typing import Any
@@ -19,7 +20,7 @@ AIM = 1.8
 # Short, so that no node is paused for as long as an election timeout.
 PERIOD_MICROSECONDS = 20_000
 # The same clients serve three nodes and six.
-CREATORS, ACTIVATORS, COMPLETERS, OPEN_LIMIT = 96, 12, 96, 1_500
+CREATORS, ACTIVATORS, COMPLETERS, OPEN_LIMIT = 96, 12, 96, 600
 CREATION = b'{"processDefinitionId": "one-task"}'
 ACTIVATION = b'{"type": "work", "timeout": 60000, "maxJobsToActivate": 32, "requestTimeout": 1000}'
 
@@ -143,8 +144,14 @@ async def wait_until(what: str, is_done: Callable[[Any], bool], ask: Callable[[]
         await asyncio.sleep(1)
 
 
-def is_spread(placement: Any) -> bool:
-    return bool(placement["isSettled"]) and [node["leads"] for node in placement["nodes"]] == [1] * 6
+async def wait_for_growth(observer: Client, patience: float) -> int:
+    """Returns how many nodes lead a group. On a machine that is busy otherwise, elections may never let all six."""
+    ask = partial(observer.json, "GET", "/thalweg/v1/cluster/placement")
+    await wait_until("six groups", lambda found: found["isSettled"] and len(found["groups"]) == 6, ask, 1_200)
+    deadline = time.monotonic() + patience
+    while (leaders := sum(node["leads"] > 0 for node in (await ask())["nodes"])) < 6 and time.monotonic() < deadline:
+        await asyncio.sleep(1)
+    return leaders
 
 
 async def run(arguments: argparse.Namespace, stack: ExitStack) -> dict[str, float]:
@@ -175,20 +182,20 @@ async def run(arguments: argparse.Namespace, stack: ExitStack) -> dict[str, floa
         began = time.monotonic()
         await asyncio.to_thread(join, machines[3:])
         load.ports = [machine.port for machine in machines]
-        placement = "/thalweg/v1/cluster/placement"
-        await wait_until("a leader on each node", is_spread, lambda: observer.json("GET", placement), 1_200)
+        leaders = await wait_for_growth(observer, 2 * arguments.seconds)
         growing = time.monotonic() - began
         six, used_by_six = await load.measure(machines, arguments)
         load.is_creating = False
         search = ("POST", "/v2/process-instances/search", b'{"filter": {"state": "ACTIVE"}, "page": {"limit": 1}}')
-        await wait_until("the end of all instances", lambda page: not page["items"], lambda: observer.json(*search), 180)
+        await wait_until("all instances to end", lambda page: not page["items"], partial(observer.json, *search), 180)
         for task in tasks:
             task.cancel()
     return {
         f"instances a second on three nodes with {arguments.share} % of a core each": round(three),
         "instances a second on six": round(six),
         f"six against three (aim: {AIM})": round(six / three, 2),
-        "seconds from the first join until each node leads a group": round(growing),
+        "seconds from the first join until the groups were spread": round(growing),
+        "nodes that led a group then (with fewer than 6, stop other work and repeat)": leaders,
         "% of its limit that the busiest of three used (below 90, the limit was not what held it back)": used_by_three,
         "% of its limit that the busiest of six used": used_by_six,
         "requests that were repeated": load.repeated,
