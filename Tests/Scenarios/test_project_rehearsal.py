@@ -101,10 +101,11 @@ class Rehearsals(Case):
 
     def test_differences_are_grouped_by_the_first(self):
         cases = [
-            (purchase("amount > 1000"), (3, 1, 0), [(1, "SKIPPED_STEP", "approve", None)]),
+            (purchase("amount > 1000"), (3, 1, 0), [(1, "OTHER_STEP", "paid", "approve")]),
+            (purchase(rest="xor2 paid book end").replace(RULE, ""), (0, 4, 0), [(4, "SKIPPED_STEP", "rate", None)]),
             (purchase("amount > 5"), (2, 2, 0), [(2, "OTHER_STEP", "approve", "paid")]),
             (purchase(rest="xor2 book paid rate end"), (0, 4, 0), [(4, "OTHER_STEP", "book", "paid")]),
-            (purchase("assert(amount, amount < 1000) > 100"), (3, 1, 0), [(1, "INCIDENT", "xor1", None)]),
+            (purchase("assert(amount, 1000 > amount) > 100"), (3, 1, 0), [(1, "INCIDENT", "xor1", None)]),
             (purchase().replace("=key", "=amount + 1"), (0, 4, 0), [(4, "WAITS", "paid", None)]),
             (purchase("amount > 100", "xor2 paid rate book log end", '<task id="log"/>'), (0, 4, 0), [(4, "ADDED_STEP", "log", None)]),
         ]  # fmt: skip
@@ -119,7 +120,7 @@ class Rehearsals(Case):
             "rehearsed 4 finished instances of purchase",
             "  same path: 0",
             "  different: 1",
-            "    1 × does not go to 'approve'",
+            "    1 × goes to 'paid' instead of 'approve'",
             f"      for example {self.keys[200]}",
             "  not known: 3",
             "    3 × reaches 'audit', which is new and has no recorded answer",
@@ -143,7 +144,7 @@ class Rehearsals(Case):
 
     def test_a_called_bundle_is_replayed_with_its_caller_and_runs_no_job(self):
         target = self.folder.path.parent / "written.txt"
-        steps = [{"id": "a", "job": "a"}, {"id": "b", "file": {"write": str(target), "text": "a"}}]
+        steps = [{"id": "a", "job": "a"}, {"id": "b", "file": {"action": "write", "path": str(target), "content": "a"}}]
         changed = {"called.bundle.yaml": {"name": "called", "steps": steps}}
         self.assertEqual(self.rehearse(changed), ((0, 0, 1), [(1, "NEW_STEP", "b", None)]))
         self.assertFalse(target.exists())
