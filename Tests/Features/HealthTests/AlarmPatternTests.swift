@@ -16,7 +16,7 @@ import Testing
     @Test(
         arguments: [
             ("runs-failed", "Did you mean 'run-failed'?"), ("node-dwon", "'node-down'"), ("node_down", "'node-down'"),
-            ("backups-*", "Did you mean 'backup-*'?"), ("runs-failed:schedule-a", "'run-failed:schedule-a'"),
+            ("bakcup-*", "Did you mean 'backup-*'?"), ("runs-failed:schedule-a", "'run-failed:schedule-a'"),
             ("run-failed:nightly", "'run-failed:schedule-NAME'"), ("node-down:3", "'node-down:node-NUMBER'"),
             ("stock-low", "'process:NAME'"), ("node-", "names no"), ("process:", "'process:NAME'"), ("", "names no"),
             ("node-3:node-down", "names no"), ("Engine", "'engine'"), ("*-down", "names no"),
