@@ -344,7 +344,7 @@ class SetupTests(unittest.TestCase):
 
         self.assertNotEqual(restored["clusterId"], report["clusterId"])
         self.assertIn(("DNS", "flow.example.com"), new.presented()["subjectAltName"])
-        self.assertIn("not copied: --alarms.", " ".join(restored["warnings"]))
+        self.assertNotIn("alarms", json.loads((new.data / "settings/remembered.json").read_text())["options"])
         self.assertEqual(new.get("/cluster/hold")["cause"], "TRIAL")
         self.assertEqual(restored["revokedTokens"], [])
         new.cli("hold", "lift")
