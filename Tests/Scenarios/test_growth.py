@@ -91,6 +91,7 @@ class GrowthTests(unittest.TestCase):
         fourth.start()
         wait_for("the release of its copy", lambda: "released a replica" in (fourth.home / "log").read_text())
         fourth.stop()
+        (fourth.home / "backups").mkdir()
         fourth.start("--backup-dir", fourth.home / "backups").wait_until_ready()
         self.work(fourth)
         self.assertIn("backup", fourth.cli("backup", "--url", f"https://127.0.0.1:{fourth.port}", "--ca-file", fourth.keys / "ca.pem", env=fourth.environment | {"THALWEG_USER": "ada"}))
