@@ -183,13 +183,15 @@ class WebhookTests(ConnectorCase):
             mappings = [{"sourceElementId": "wait", "targetElementId": "wait"}]
             api.call("POST", f"/v2/process-instances/{instance}/migration", {"targetProcessDefinitionKey": new, "mappingInstructions": mappings})
         for instance in instances[2:]:
-            edit = {"operation": "INSERT", "elementId": "extra", "before": "ask"}
-            api.call("POST", f"/thalweg/v1/process-instances/{instance}/changes", {"reason": "a", "edits": [edit], "allowPast": True})
+            edit = {"operation": "INSERT", "elementId": "extra", "after": "wait"}
+            api.call("POST", f"/thalweg/v1/process-instances/{instance}/changes", {"reason": "a", "edits": [edit]})
         api.call("POST", f"/v2/resources/{old}/deletion", {})
         # The private versions go first, since they alone still have the old name.
         for self.instance, order in reversed(list(zip(instances, "abcd"))):
             self.assertEqual(self.call("redrawn", json.dumps({"id": order})), 200, self.text)
-            self.assertEqual(self.variables()["call"]["request"]["body"], {"id": order})
+            (row,) = wait_for("the call", lambda: self.search("/v2/variables", scopeKey=self.instance, name="call"))
+            self.assertIn(f'"body":{{"id":"{order}"}}', row["value"])
+            api.send("POST", f"/v2/process-instances/{self.instance}/cancellation", {})
 
     def test_the_latest_version_guards_a_message_that_it_shares(self):
         self.deploy_waiting("guarded", "shared")

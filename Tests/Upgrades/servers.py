@@ -162,12 +162,13 @@ class Api:
         path = f"/v2/element-instances/{unused_key}/variables?withKey=true"
         return self.send("PUT", path, {"variables": {"probe": 1}})[0] not in (409, 503, 504)
 
-    def deploy(self, files: dict[str, str], tenant: str | None = None) -> None:
+    def deploy(self, files: dict[str, str], tenant: str | None = None) -> Any:
         head = '--part\r\nContent-Disposition: form-data; name="resources"; filename="{}"\r\n\r\n'
         body = "".join(f"{head.format(name)}{content}\r\n" for name, content in files.items())
         if tenant:
             body += f'--part\r\nContent-Disposition: form-data; name="tenantId"\r\n\r\n{tenant}\r\n'
-        self.call("POST", "/v2/deployments", f"{body}--part--\r\n".encode(), "multipart/form-data; boundary=part")
+        body += "--part--\r\n"
+        return self.call("POST", "/v2/deployments", body.encode(), "multipart/form-data; boundary=part")
 
     def as_user(self, token: str) -> "Api":
         other = Api(self.url, self.opener)
