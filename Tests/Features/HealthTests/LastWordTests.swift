@@ -96,7 +96,7 @@ import Testing
         let routes = [AlarmRoute(channel: "pager", audience: .people), AlarmRoute(channel: "ping", audience: .deadMan)]
         let world = HealthWorld(routes: routes)
         world[1].hold = HoldRecord(restoredFrom: "a", isTrial: isTrial)
-        world.original = .running
+        world.original = .undecided
         world.run(seconds: 70, tick: 250)
 
         world[1].condition = .crashed
@@ -115,6 +115,10 @@ import Testing
             world.original = verdict
             world.run(seconds: 35, tick: 250)
         }
+
+        #expect(world.told() == ["raised held:node-1"])
+        world[1].hold.lift(now: 0)
+        world.run(seconds: 35, tick: 250)
 
         #expect(world.told() == ["raised held:node-1", "cleared held:node-1"])
         #expect(world.delivered.first?.notice.alarms.first?.finding.severity == .critical)
@@ -141,6 +145,7 @@ import Testing
         world.original = .gone
         for node in 1...5 {
             world[node].reachesChannels = true
+            if world[node].hold.cause == .originalRuns { world[node].hold.lift(now: 0) }
             if world[node].condition == .crashed { world.restart(node) }
             world[node].condition = .running
         }
