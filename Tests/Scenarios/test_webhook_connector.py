@@ -174,24 +174,23 @@ class WebhookTests(ConnectorCase):
         self.deploy_waiting("redrawn", "before")
         # Two of each, so that both groups have one.
         instances = [self.start_waiting("redrawn", order) for order in "abcd"]
-        for instance in instances:
-            self.advance(instance)
+        for instance in instances[2:]:
+            edit = {"operation": "INSERT", "elementId": "extra", "after": "ask"}
+            api.call("POST", f"/thalweg/v1/process-instances/{instance}/changes", {"reason": "a", "edits": [edit]})
+        for instance in instances + instances[2:]:
+            (job,) = api.search("/v2/jobs", processInstanceKey=instance, state="CREATED")
+            api.call("POST", f"/v2/jobs/{job['jobKey']}/completion", {})
         self.await_subscriptions("redrawn", 4)
         self.deploy_waiting("redrawn", "after")
-        old, new = sorted(row["processDefinitionKey"] for row in api.search("/v2/process-definitions", processDefinitionId="redrawn"))
+        old, new = sorted(row["processDefinitionKey"] for row in api.search("/v2/process-definitions", processDefinitionId="redrawn") if row["version"] > 0)
         for instance in instances[:2]:
             mappings = [{"sourceElementId": "wait", "targetElementId": "wait"}]
             api.call("POST", f"/v2/process-instances/{instance}/migration", {"targetProcessDefinitionKey": new, "mappingInstructions": mappings})
-        for instance in instances[2:]:
-            edit = {"operation": "INSERT", "elementId": "extra", "after": "wait"}
-            api.call("POST", f"/thalweg/v1/process-instances/{instance}/changes", {"reason": "a", "edits": [edit]})
         api.call("POST", f"/v2/resources/{old}/deletion", {})
         # The private versions go first, since they alone still have the old name.
         for self.instance, order in reversed(list(zip(instances, "abcd"))):
             self.assertEqual(self.call("redrawn", json.dumps({"id": order})), 200, self.text)
-            (row,) = wait_for("the call", lambda: self.search("/v2/variables", scopeKey=self.instance, name="call"))
-            self.assertIn(f'"body":{{"id":"{order}"}}', row["value"])
-            api.send("POST", f"/v2/process-instances/{self.instance}/cancellation", {})
+            self.assertEqual(self.variables()["call"]["request"]["body"], {"id": order})
 
     def test_the_latest_version_guards_a_message_that_it_shares(self):
         self.deploy_waiting("guarded", "shared")

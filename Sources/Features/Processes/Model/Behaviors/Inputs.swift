@@ -35,7 +35,8 @@ extension Mappings {
         _ given: VariableDocument,
         of process: CompiledProcess,
         named: [String]? = nil,
-        runZone: @autoclosure () throws -> String?
+        runZone: @autoclosure () throws -> String?,
+        typesKey: Key? = nil
     ) throws -> VariableDocument {
         let inputs = process.model.elements[0].inputs
         if process.model.isBundle, let name = Self.strangers(named ?? given.entries.map(\.name), in: process).first {
@@ -51,7 +52,7 @@ extension Mappings {
             document.entries.removeAll { process.reservedVariables.contains($0.name) }
         }
         guard !inputs.isEmpty else {
-            try dataTypes.checkTypes(ofFirst: document, in: process)
+            try dataTypes.checkTypes(ofFirst: document, in: process, typesKey: typesKey)
             return document
         }
         var earlier = FEELContext()
@@ -75,7 +76,7 @@ extension Mappings {
         guard faults.isEmpty else {
             throw StepFailure(type: .calledElement, message: faults.prefix(100).joined(separator: "\n"))
         }
-        try dataTypes.checkTypes(ofFirst: document, in: process)
+        try dataTypes.checkTypes(ofFirst: document, in: process, typesKey: typesKey)
         return document
     }
 

@@ -60,10 +60,14 @@ struct DataTypes: EnginePart, EmitsEvents, UsesTransaction, UsesVariables {
     }
 
     /// Checks the first variables of an instance.
-    func checkTypes(ofFirst variables: VariableDocument, in process: CompiledProcess) throws {
+    ///
+    /// - Parameter typesKey: the one that it will get from its caller.
+    func checkTypes(ofFirst variables: VariableDocument, in process: CompiledProcess, typesKey: Key? = nil) throws {
         guard !process.typedVariables.isEmpty else { return }
+        var coming = typesKey.map { _ in ProcessInstanceRecord(key: Key(.max), startedAt: now) }
+        coming?.typesKey = typesKey
         let objects = process.model.elements[0].dataObjects + process.model.startData
-        for entry in variables.entries { try check(entry.name, entry.value, against: objects, in: process, nil) }
+        for entry in variables.entries { try check(entry.name, entry.value, against: objects, in: process, coming) }
     }
 
     func fits(first variables: VariableDocument, in process: CompiledProcess) throws -> Bool {

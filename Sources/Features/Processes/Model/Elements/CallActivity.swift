@@ -41,7 +41,8 @@ struct CallActivityBehavior: ElementBehavior {
             given,
             of: called,
             named: named,
-            runZone: try execution.expressions.zoneOfRun(active.instance.record)
+            runZone: try execution.expressions.zoneOfRun(active.instance.record),
+            typesKey: typesKey
         )
         let child = execution.newKey()
         try execution.lifecycle.enterActivated(&active, waitsFor: child)

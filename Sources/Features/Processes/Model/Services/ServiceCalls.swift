@@ -186,7 +186,13 @@ extension ServiceNodes {
             let message = "The call would exceed the limit of \(environment.limits.callDepth) calls inside each other"
             throw StepFailure.service("NO_SERVICE", message + ". Check whether the service calls itself")
         }
-        let variables = try mappings.withInputs(inputs, of: called, named: [], runZone: expressions.zoneOfRun(parent))
+        let variables = try mappings.withInputs(
+            inputs,
+            of: called,
+            named: [],
+            runZone: expressions.zoneOfRun(parent),
+            typesKey: typesKey
+        )
         return {
             var child = parent.child(self.newKey(), of: called.definition.key, calledBy: active.key, at: self.now)
             child.typesKey = typesKey
