@@ -61,7 +61,7 @@ class Faults(unittest.TestCase):
         page = api.call("POST", "/v2/process-instances/search", {"page": {"limit": 1}})["page"]
         self.assertEqual(len(found), page["totalItems"])
         self.assertEqual(self.sql("SELECT count(*) FROM elements"), [[2 * len(found)]])
-        counts = self.sql("SELECT count(*), count(DISTINCT id) FROM events WHERE process_id = 'instant'")
+        counts = self.sql("SELECT count(*), count(DISTINCT id) FROM events WHERE process_instance_key IS NOT NULL")
         self.assertEqual(counts, [[6 * len(found)] * 2])
 
     def restart(self, node=1):
