@@ -1,6 +1,7 @@
 """Machines are imaged under load, and then reverted or cloned. No acknowledged instance is lost, and no key repeats."""
 
 import itertools
+import json
 import random
 import re
 import shutil
@@ -90,12 +91,12 @@ class Machines(Site):
         (self.root / f"image{node}").rename(self.root / f"node{node}")
 
     def rescue(self, *command):
-        """The instances in the data folder that a command makes."""
+        """The instances in the data folder that a command makes, and the backups that it names."""
         node = next(self.numbers) + 100
-        self.run(*command, "--data", f"node{node}")
+        report = json.loads(self.run(*command, "--data", f"node{node}", "--json"))
         found = wait_for("the rescued data", lambda api=self.start_node(node): instances(api))
         self.halt(node)
-        return found
+        return found, [history["backup"] for history in report["histories"] or []]
 
 
 class ImageTests(unittest.TestCase):
@@ -106,7 +107,7 @@ class ImageTests(unittest.TestCase):
         has_share = chance.random() < 0.6
         with self.subTest(accident=accident, nodes=nodes, seed=seed, chosen=chosen, has_share=has_share):
             ledger.add(site.api, 1)
-            site.back_up()
+            wait_for("a backup", lambda: site.cli("backup", check=False).returncode == 0)
             with ledger.load(site.api):
                 for node in chosen:
                     ledger.add(site.api, chance.randint(0, 5))
@@ -141,12 +142,14 @@ class ImageTests(unittest.TestCase):
         step, named = wait_for("all instances, or an alarm", outcome)
         found = served() if step != "recover" else {}
         site.kill()
-        if step == "recover":
-            for node in site.nodes:
-                found |= site.rescue("recover", "--from", f"node{node}", "--confirm", CLUSTER_ID, "--wait", "1")
-        for text in named.values():
-            if not is_whole(found) and (backup := re.search(r"thalweg restore --from (\S+) ", text)):
-                found |= site.rescue("restore", "--from", backup[1], "--trial")
+        backups = re.findall(r"thalweg restore --from (\S+) ", " ".join(named.values()))
+        for node in site.nodes if step == "recover" else ():
+            if not is_whole(found):
+                recovered, others = site.rescue("recover", "--from", f"node{node}", "--confirm", CLUSTER_ID, "--wait", "1")
+                found, backups = found | recovered, backups + others
+        for backup in dict.fromkeys(backups):
+            if not is_whole(found):
+                found |= site.rescue("restore", "--from", backup, "--trial")[0]
         self.assertEqual({name: found.get(name) for name in expected}, expected, f"after {step}: {named}")
         return found
 
@@ -215,7 +218,7 @@ class ImageTests(unittest.TestCase):
         ledger.add(site.api, 3)
         self.expect_no_alarm(site)
         clones.kill()
-        restored = site.rescue("restore", "--from", "backups", "--trial")
+        restored, _ = site.rescue("restore", "--from", "backups", "--trial")
         self.assertEqual(set(ledger.keys) - set(restored), set(trials))
         return trials
 
