@@ -19,8 +19,7 @@ enum Overview {
             See 'thalweg help COMMAND' for options and examples. To start: 'thalweg serve'.
 
             Server       --url or THALWEG_URL; the default is \(ServerAddress.standard).
-            Login        THALWEG_TOKEN, or THALWEG_USER and THALWEG_PASSWORD.
-                         'thalweg context' saves a server and a login under a name.
+            Login        THALWEG_TOKEN; THALWEG_USER and THALWEG_PASSWORD; or a 'context'.
             Durations    500ms, 30s, 5m, 1h30m, or ISO 8601 (PT30S).
             --json       Prints one JSON document per line. An error goes to standard error,
                          with the fields error, exitCode and, for an HTTP error, status.
