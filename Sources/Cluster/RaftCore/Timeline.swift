@@ -32,6 +32,8 @@ extension Term {
     private static let epoch: WallTime = 1_735_689_600_000
     /// Leaves an eighth of a group's keys. The clock gets there in 2085.
     private static let limit: UInt64 = 7 << 38
+    /// Gives each millisecond 1,024 keys, more than a group uses on average.
+    private static let keyBits = 10
     /// Terms that were counted one by one stay below it.
     private static let leastLeap: UInt64 = 1 << 20
     /// The clocks of members that may lead are closer than this.
@@ -48,8 +50,16 @@ extension Term {
     }
 
     /// The key counter from which a leader of this term continues at least, so that it repeats no key of another
-    /// history. That gives each millisecond 1,024 keys, more than a group uses on average.
+    /// history.
     package var keyFloor: Int64 {
-        (Self.leastLeap..<Self.limit).contains(self.rawValue) ? Int64(self.rawValue << 10) : 0
+        (Self.leastLeap..<Self.limit).contains(self.rawValue) ? Int64(self.rawValue << Self.keyBits) : 0
+    }
+
+    /// No counter may jump this far, or too few keys would be left.
+    package static var keyLimit: Int64 { Int64(limit << keyBits) }
+
+    /// The ``keyFloor`` of a term that the clock gives at this time, but at most ``keyLimit``.
+    package static func keyFloor(at date: WallTime) -> Int64 {
+        Int64(min(UInt64(clamping: date - epoch), limit) << keyBits)
     }
 }
