@@ -1,38 +1,22 @@
 import AlarmsFeature
-import Authentication
-import ClusterAdminCommands
 import ClusterAdminFeature
-import CommandLineClient
 import CommandParsing
 import DrillsFeature
 import EventsFeature
 import FeatureKit
-import FileStores
 import FleetFeature
-import Foundation
-import Gateway
-import Glibc
-import HTTPAPI
 import IdentityFeature
-import InstalledFeatures
 import LakeFeature
-import LegacyImport
-import Logs
 import Node
 import ObjectsFeature
 import PluginsFeature
 import ProcessesFeature
-import Runner
 import RunnersFeature
 import SchedulesFeature
 import SettingLayers
-import SettingsFeature
-import SetupFeature
-import StateMachine
 import SubscriptionsFeature
-import TestMode
-import TracingFeature
 
+/// The options of `serve`.
 struct ServeCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "serve",
@@ -247,207 +231,8 @@ struct ServeCommand: AsyncParsableCommand {
     /// Where the options came from. The parser sets it through `completing`.
     var settings: StartSettings?
 
-    mutating func run() async throws {
-        let retention = try retentionDuration()
-        let ahead = try clockAheadDuration()
-        let budget = try budget()
-        try Self.require("--port", port, in: 0...65_535)
-        guard Self.scanBounds.contains(scanInterval) else {
-            let (least, most) = (Self.scanBounds.lowerBound, Self.scanBounds.upperBound)
-            throw ValidationError("--scan-interval must be between \(least) and \(most).")
-        }
-        if let openBatches, !Self.openBatchBounds.contains(openBatches) {
-            let (least, most) = (Self.openBatchBounds.lowerBound, Self.openBatchBounds.upperBound)
-            throw ValidationError("--open-batches must be between \(least) and \(most).")
-        }
-        if let groupThreads, !Self.threadBounds.contains(groupThreads) {
-            let (least, most) = (Self.threadBounds.lowerBound, Self.threadBounds.upperBound)
-            throw ValidationError("--group-threads must be between \(least) and \(most).")
-        }
-        if settings?.awaitsCopy != true { try access.check(host: host, login: login) }
-        guard let level = Logger.Level(rawValue: logLevel) else {
-            throw ValidationError("The log level '\(logLevel)' is unknown. Use one like 'info' or 'warning'.")
-        }
-        Self.raiseFileLimit()
-        let logger = Logger(level: level) { [logFormat] in LineLogHandler(format: logFormat).log($0) }
-        // The new program reads the options' files as that user.
-        if ServingUser.becomeOwner(of: data, logger: logger) { try RestartInPlace().perform() }
-        var configuration = nodeConfiguration(retention, ahead, budget, logger)
-        configuration.backups = try backups.settings(data: data, jobFolders: runner.settings.folderPaths)
-        try backups.credentials()?.choose(for: .backup)
-        configuration.backups?.serveArguments = recordedArguments
-        configuration.shares = ShareWatch(sharedFolders)
-        configuration.options = featureOptions(logger)
-        configuration.options[SecretBox.self] = try runner.secretsKeyFile.map {
-            try OwnRunnerOptions.keys(in: $0, data: data)
-        }
-        configuration.options[SettingsHost.self] = settingsHost()
-        configuration.historyBytes = try historyBytes()
-        configuration.hasTenants = login.multiTenancy
-        configuration.groupThreads = groupThreads
-        try Self.require("--move-rate", moveRate, in: 1...100_000)
-        configuration.moveBytesPerSecond = moveRate << 20
-        configuration.recentLog = LineLogHandler.recent
-        try usage { try configuration.setLabels(site: site, electionPriority: electionPriority) }
-        if testMode { return try await serveTests(configuration, logger: logger) }
-        try TestFolder.checkIsOrdinary(data)
-        try checkJobFolders()
-        if checkStart { return try ServerRun(options: self, logger: logger).checkFiles() }
-        try FolderReplacement.complete(folder: data, logger: logger)
-        // After the options are checked, since an import cannot be undone; before signals are caught, since it can be
-        // ended at any point.
-        try LegacyFolder.importIfNeeded(data, schema: Installation.installed.schema, retention: retention) { [logger] in
-            logger.notice("\($0)")
-        }
-        proxy.apply(logger: logger)
-        let stop = StopRequest(logger: logger)
-        await RestartInPlace.awaitEndOfOutage()
-        try ClusterOpening.complete(folder: data)
-        if requireCluster, try ClusterSettings.load(folder: data) == nil {
-            throw ServeFailure(
-                "'\(data)' is not the data folder of a cluster's node. If the disk was lost, remove the node from the "
-                    + "cluster and add it again with a new id (thalweg cluster join)"
-            )
-        }
-        do {
-            try FirstStart.check(data, backups: configuration.backups, lake: lake.location(writtenFrom:))
-        } catch {
-            throw ServeFailure("thalweg cannot start: \(error)")
-        }
-        let run = ServerRun(options: self, logger: logger)
-        // Otherwise a new data folder would be left behind.
-        if !FileManager.default.fileExists(atPath: data), let obstacle = PortProbe.obstacle(host: host, port: port) {
-            throw run.listenFailure(obstacle)
-        }
-        if stopAtEndOfInput { ServeCommand.watchInput() }
-        try await run.serve(configuration, until: stop)
-    }
+    static let scanBounds = 1...86_400
+    static let threadBounds = 1...256
 
-    func historyBytes() throws -> UInt64? {
-        guard let historyMegabytes else { return nil }
-        guard (8...1 << 30).contains(historyMegabytes) else {
-            throw ValidationError("--history-megabytes must be between 8 and \(1 << 30).")
-        }
-        return UInt64(historyMegabytes) << 20
-    }
-
-    private var sharedFolders: [SharedFolder] {
-        [
-            SharedFolder("--backup-dir", backups.backupDir), SharedFolder("--drop-folder", drops.location),
-            SharedFolder("--backup-verify-dir", backups.backupVerifyDir, isMadeByNode: true),
-            SharedFolder("--lake", lake.location, isMadeByNode: true),
-        ].compactMap(\.self)
-    }
-
-    /// Each feature finds its own by type.
-    private func featureOptions(_ logger: Logger) -> Services {
-        var options = Services()
-        func add<Options: Sendable>(_ group: Options) { options[Options.self] = group }
-        add(alarms)
-        add(objects)
-        add(engine)
-        add(events)
-        add(jobLogs)
-        add(fleet)
-        add(lake)
-        add(drops)
-        add(TenantIsolation(isOn: login.multiTenancy))
-        add(webhooks)
-        add(KeyFiles(secrets: runner.secretsKeyFile, backups: backups.backupKeyFile, clients: access.tlsCert))
-        add(SecretsKeyFile(runner.secretsKeyFile))
-        if let tracing = TraceSettings(ProcessInfo.processInfo.environment, logger: logger) {
-            add(tracing)
-            add(TraceSeed(tracing.serviceName))
-        }
-        return options
-    }
-
-    private static let scanBounds = 1...86_400
-    private static let threadBounds = 1...256
-    private static let openBatchBounds = 1...64
-
-    private static func bounds(_ range: ClosedRange<Int64>) -> String { "\(range.lowerBound) to \(range.upperBound)" }
-
-    func budget() throws -> BudgetOptions {
-        guard
-            let budget = BudgetOptions(burst: instanceBurst, perSecond: instanceRate, total: instanceBudget)
-        else {
-            let bounds = BudgetOptions.bounds
-            throw ValidationError(
-                "--instance-burst must be \(Self.bounds(bounds.burst)), --instance-rate "
-                    + "\(Self.bounds(bounds.perSecond)), and --instance-budget \(Self.bounds(bounds.total)) and "
-                    + "at least the burst. They are \(instanceBurst), \(instanceRate) and \(instanceBudget)."
-            )
-        }
-        return budget
-    }
-
-    private func nodeConfiguration(
-        _ retention: Duration,
-        _ clockAhead: Duration,
-        _ budget: BudgetOptions,
-        _ logger: Logger
-    ) -> NodeConfiguration {
-        NodeConfiguration(
-            installation: actAsNextRelease ? .nextRelease : .installed,
-            dataFolder: data,
-            historyRetention: retention,
-            host: host,
-            version: ThalwegVersion.current,
-            clockAhead: clockAhead.components.seconds * 1_000,
-            clockMayBeMoved: testClock,
-            instanceBudget: budget.value,
-            groups: groups,
-            openBatches: openBatches,
-            scanInterval: Double(scanInterval),
-            onFailure: { reason in
-                logger.critical(
-                    "the node cannot continue and exits; fix the cause, then start it again",
-                    metadata: ["reason": "\(reason)"]
-                )
-                // Whether the last write reached the disk is unknown, so nothing more may be sent or acknowledged.
-                _exit(70)
-            }
-        )
-    }
-
-    /// Connections, history partitions and log segments take at least one file handle each. Many systems allow a
-    /// process only 1024 unless it raises its limit.
-    private static func raiseFileLimit() {
-        var limit = rlimit()
-        guard getrlimit(__rlimit_resource_t(RLIMIT_NOFILE.rawValue), &limit) == 0 else { return }
-        limit.rlim_cur = min(limit.rlim_max, 65_536)
-        _ = setrlimit(__rlimit_resource_t(RLIMIT_NOFILE.rawValue), &limit)
-    }
-
-    /// Asks this process to shut down gracefully when its input ends.
-    static func watchInput() {
-        let thread = Thread {
-            var bytes = [UInt8](repeating: 0, count: 256)
-            while true {
-                let count = read(STDIN_FILENO, &bytes, bytes.count)
-                if count == 0 || count < 0 && errno != EINTR { break }
-            }
-            _ = kill(getpid(), SIGTERM)
-        }
-        thread.start()
-    }
-
-    func retentionDuration() throws -> Duration {
-        if let duration = Duration(option: historyRetention) { return duration }
-        throw ValidationError("The retention must be a duration like 12h or 30d, not '\(historyRetention)'.")
-    }
-
-    private func clockAheadDuration() throws -> Duration {
-        guard let clockAhead else { return .zero }
-        if let duration = Duration(option: clockAhead) { return duration }
-        throw ValidationError("--clock-ahead takes a duration like 90s or 2h, not '\(clockAhead)'.")
-    }
-}
-
-/// Why the server did not run.
-struct ServeFailure: Error, CustomStringConvertible {
-    let description: String
-
-    init(_ description: String) { self.description = description }
+    static func bounds(_ range: ClosedRange<Int64>) -> String { "\(range.lowerBound) to \(range.upperBound)" }
 }
