@@ -98,6 +98,11 @@ package enum NodeMetrics {
         "# HELP \(name) \(help)\n# TYPE \(name) gauge\n" + samples.map { "\(name)\($0.labels) \($0.value)\n" }.joined()
     }
 
+    /// A label's value, for between its quotes.
+    package static func escaped(_ value: String) -> String {
+        value.unicodeScalars.map { $0 == "\n" ? "\\n" : $0 == "\\" || $0 == "\"" ? "\\\($0)" : String($0) }.joined()
+    }
+
     /// The placement of the whole cluster, as this node knows it.
     static func text(placement survey: PlacementSurvey, leadersToMove: Int) -> String {
         let shares = survey.slots.shares

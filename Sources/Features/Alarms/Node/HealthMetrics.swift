@@ -135,18 +135,8 @@ struct HealthMetrics {
     /// Nil values are omitted.
     private mutating func sample<Value: Numeric>(_ value: Value?, _ labels: KeyValuePairs<String, String> = [:]) {
         guard let value else { return }
-        let pairs = labels.map { "\($0.key)=\"\(Self.escaped($0.value))\"" }.joined(separator: ",")
+        let pairs = labels.map { "\($0.key)=\"\(NodeMetrics.escaped($0.value))\"" }.joined(separator: ",")
         text += pairs.isEmpty ? "\(name) \(value)\n" : "\(name){\(pairs)} \(value)\n"
-    }
-
-    private static func escaped(_ value: String) -> String {
-        value.unicodeScalars.map { scalar -> String in
-            switch scalar {
-            case "\n": "\\n"
-            case "\\", "\"": "\\\(scalar)"
-            default: String(scalar)
-            }
-        }.joined()
     }
 }
 

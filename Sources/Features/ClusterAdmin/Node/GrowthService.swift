@@ -44,8 +44,7 @@ package struct GrowthService: Service {
         guard Set(heartbeats.map(\.version)).count <= 1,
             heartbeats.allSatisfy({ $0.supportedLevel <= node.featureLevel })
         else { return true }
-        let filter = SearchFilter.compare(field: View.drill.position("isOpen"), .equal, values: [.integer(1)])
-        let page = try? await node.queries.search(SearchRequest(view: .drill, filter: filter), consistency: .stale)
+        let page = try? await node.queries.search(.openDrills, consistency: .stale)
         return page?.rows.isEmpty != true
     }
 }

@@ -89,3 +89,11 @@ extension View {
         isAllInFirstGroup: true
     )
 }
+
+extension SearchRequest {
+    /// The drills and restarts that are running, or whose effects are still to be seen to.
+    package static var openDrills: SearchRequest {
+        let isOpen = SearchFilter.compare(field: View.drill.position("isOpen"), .equal, values: [.integer(1)])
+        return SearchRequest(view: .drill, filter: isOpen)
+    }
+}

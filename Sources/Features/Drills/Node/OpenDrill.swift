@@ -9,9 +9,7 @@ struct OpenDrill {
     let row: ViewRow
 
     static func all(_ queries: any QueryGateway, _ consistency: ReadConsistency) async throws -> [OpenDrill] {
-        let filter = SearchFilter.compare(field: View.drill.position("isOpen"), .equal, values: [.integer(1)])
-        let request = SearchRequest(view: .drill, filter: filter)
-        return try await queries.search(request, consistency: consistency).rows.map(OpenDrill.init)
+        try await queries.search(.openDrills, consistency: consistency).rows.map(OpenDrill.init)
     }
 
     func number(_ field: String) -> Int64 { row.integer(field, of: .drill) ?? 0 }

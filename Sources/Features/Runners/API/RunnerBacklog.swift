@@ -44,7 +44,8 @@ struct RunnerBacklog {
             var (type, label) = (item.type, item.label)
             if hidesNames { (type, label) = (isBuiltIn ? Self.builtInPrefix + "*" : "*", label.isEmpty ? "" : "*") }
             if !hidesNames, place >= Self.seriesLimit { (type, label) = ("*", "*") }
-            series["{type=\"\(Self.escaped(type))\",label=\"\(Self.escaped(label))\"}", default: 0] += item.total
+            (type, label) = (NodeMetrics.escaped(type), NodeMetrics.escaped(label))
+            series["{type=\"\(type)\",label=\"\(label)\"}", default: 0] += item.total
         }
         let help = "Waiting and running jobs that another runner could take, in the groups that this node leads."
         return NodeMetrics.gauge(
@@ -52,10 +53,6 @@ struct RunnerBacklog {
             help: help,
             series.sorted { $0.key < $1.key }.map { ($0, "\($1)") }
         )
-    }
-
-    private static func escaped(_ text: String) -> String {
-        text.unicodeScalars.map { $0 == "\n" ? "\\n" : $0 == "\\" || $0 == "\"" ? "\\\($0)" : String($0) }.joined()
     }
 }
 
