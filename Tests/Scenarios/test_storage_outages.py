@@ -6,12 +6,11 @@ import os
 import subprocess
 import unittest
 
-from harness import Thalweg, temporary_folder, wait_for
+from harness import Thalweg, long, temporary_folder, wait_for
 
 BUNDLE = {"work.bundle.yaml": "name: work\nsteps: [{job: work}]\n"}
 START = ("POST", "/v2/process-instances", {"processDefinitionId": "work"})
 needs_root = unittest.skipUnless(os.geteuid() == 0, "mounts need root")
-long = unittest.skipUnless(os.environ.get("THALWEG_LONG"), "only with --long")
 
 
 class Shares(unittest.TestCase):
@@ -58,6 +57,7 @@ class Shares(unittest.TestCase):
     @needs_root
     def test_a_node_starts_and_serves_while_its_share_hangs(self):
         self.hang()
+        self.site.options[self.site.options.index("--backup-dir") + 1] = "share/backup-dir"
 
         self.serve()
 

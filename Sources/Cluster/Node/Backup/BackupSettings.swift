@@ -39,13 +39,5 @@ package struct BackupSettings: Sendable {
     }
 
     /// Throws if the location is malformed, or lacks credentials. Does not touch it.
-    package func check() throws {
-        if !directory.hasPrefix("/") {
-            guard directory.hasPrefix("s3://") else {
-                _ = try BackupRepository(directory, keys: keys)
-                return
-            }
-            _ = try fileStore(at: directory, for: .backup, credentials: credentials)
-        }
-    }
+    package func check() throws { _ = try fileStore(at: directory, for: .backup, credentials: credentials) }
 }
