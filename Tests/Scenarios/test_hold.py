@@ -181,6 +181,7 @@ class RestoredCopies(unittest.TestCase):
         self.assertEqual(activate(clone.boot().api), [])
         wait_for_cause(clone.api, "ORIGINAL_RUNS")
         self.assertEqual((clone.api.send("POST", BACKUPS, {})[0], cause(original.api)), (409, None))
+        self.assertIn("is held", clone.cli("backup", "keep-history", check=False).stderr)
         self.assertIn("Stop one of the two", clone.cli("hold", "lift", check=False).stderr)
         clone.stop()
         original.stop()

@@ -57,6 +57,8 @@ package final class HistoryService: NodeService {
     }
 
     private func keepOwnHere() async -> (abandoned: [String], failures: [String]) {
+        // To a clone, its original's backups look like another history.
+        if let reason = await base.hold.obstacle() { return ([], ["Node \(base.node): \(reason)"]) }
         var (abandoned, failures) = ([String](), [String]())
         for (name, finder) in finders.withLock({ $0 }).sorted(by: { $0.key < $1.key }) {
             do { abandoned += try await finder() } catch { failures.append("Node \(base.node), \(name): \(error)") }

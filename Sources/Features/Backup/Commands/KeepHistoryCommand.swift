@@ -30,7 +30,7 @@ struct KeepHistoryCommand: AsyncParsableCommand {
             }
             try session.show(answer) {
                 let lines = texts("abandoned").map { "gave up the other history in \($0)" }
-                return lines.isEmpty ? ["no other history is known"] : lines
+                return lines.isEmpty && texts("failures").isEmpty ? ["no other history is known"] : lines
             }
             guard texts("failures").isEmpty else {
                 throw ClientFailure.refused(texts("failures").joined(separator: "\n"))
