@@ -92,7 +92,7 @@ package final class HoldService: Sendable {
         // What the restore saw is out of date once the hold has ended.
         if let sighting { watches[sighting.location] = hold.file.record.isProvisional ? .init(nil) : sighting.watch }
         var elapsed = sighting.map { NodeClock.wall - $0.time } ?? 0
-        var failures: Set<String> = []
+        var (failures, wasProvisional) = (Set<String>(), hold.file.record.isProvisional)
         let slowPause: Int64 = watches.keys.contains { $0.hasPrefix("s3://") } ? 5_000 : 2_000
         while hold.file.record.watchesOriginal, !watches.isEmpty {
             let copy = HeartbeatFolder.Copy(clusterID: base.folder.identity.clusterID, record: hold.file.record)
@@ -106,7 +106,12 @@ package final class HoldService: Sendable {
                 }
             }
             let verdict = await awaitingOldMachines(watches.values.map(\.verdict).max() ?? .undecided)
-            if sighting != nil || verdict == .running { hold.change { $0.note(verdict) } }
+            if sighting == nil, !wasProvisional, hold.file.record.isProvisional {
+                // The restored node has found the original stopped. Beats from before must not bring the hold back.
+                (watches, wasProvisional) = (watches.mapValues { _ in OriginalWatch([:]) }, true)
+            } else if sighting != nil || verdict == .running {
+                hold.change { $0.note(verdict) }
+            }
             // Only the pause counts: a slow read may return what the file held when it began.
             elapsed = hold.file.record.cause == nil ? slowPause : 500
             guard (try? await Task.sleep(for: .milliseconds(elapsed))) != nil else { return }
