@@ -153,9 +153,29 @@ class EmptyMountPointTests(unittest.TestCase):
         site.serve("--backup-every", "1d").add()
         site.expect_alarms("backups-gone:node-1")
         self.assertIn("thalweg backup --anew", site.cli("backup", check=False).stderr)
-        self.assertEqual(site.listed(), [])
+        self.assertEqual(list((site.root / "backups").iterdir()), [])
         site.cli("backup", "--anew")
         self.assertFalse(site.status()["areGone"])
+        wait_for("the heartbeat", (site.root / "backups/heartbeats").exists)
+
+    @long
+    def test_a_clone_whose_share_is_mounted_late_takes_no_backup(self):
+        site, clone = Machines(self.addCleanup).serve(), Machines(self.addCleanup)
+        backup = site.back_up()
+        site.take_images()
+        site.serve().add(2)
+        site.archived()
+        shutil.copytree(site.root / "image1", clone.root / "node1")
+        clone.holdings = site.imaged
+        clone.serve().expect_alarms("backups-gone:node-1")
+
+        (clone.root / "backups").rmdir()
+        (clone.root / "backups").symlink_to(site.root / "backups")
+
+        wait_for("the backups", lambda: clone.status()["items"])
+        wait_for("the hold", lambda: clone.api.call("GET", "/thalweg/v1/cluster/hold")["cause"] == "ORIGINAL_RUNS")
+        self.assertEqual(clone.status()["otherHistories"], [])
+        self.assertEqual([path.name for path in site.root.glob("backups/*-node1")], [Path(backup).name])
 
     def test_a_server_does_not_begin_anew_where_its_data_was(self):
         def refusal(*options):

@@ -15,6 +15,7 @@ extension BackupService {
     @discardableResult
     func survey() async throws -> (written: [BackupFolder], isSettled: Bool) {
         let (all, written) = try await offload { try self.list() }
+        if !written.isEmpty { await access.base.hold.awaitLook() }
         record(written)
         // A copy that is held must not take its original's backups for evidence of a revert.
         guard !access.base.hold.isHeld else { return (written, true) }

@@ -1,6 +1,7 @@
 import BackupCore
 import Identifiers
 import Logs
+import ProcessKit
 import StateMachine
 import Synchronization
 
@@ -11,6 +12,7 @@ final class HeartbeatKeeper: Sendable {
     private let author: HeartbeatFolder.Author
     private let interval: Duration
     private let keyFile: BackupKeyFile
+    private let marker: BackupMarker
     private let base: NodeBase
     private let stopping = StopSignal()
     private let ended = StopSignal()
@@ -25,6 +27,7 @@ final class HeartbeatKeeper: Sendable {
         let longest = Duration.seconds(heartbeats.isBucket ? 5 : 2)
         interval = min(longest, settings.logInterval ?? longest)
         keyFile = settings.keyFile
+        marker = BackupMarker(settings, base.folder)
         self.base = base
     }
 
@@ -43,7 +46,9 @@ final class HeartbeatKeeper: Sendable {
         var isMarkRefused = false
         var namesake = NamesakeWatch(author, in: heartbeats, base)
         repeat {
+            let isMounted = !isEmptyMountPoint
             let looked = Result { try namesake.look(after: interval, keys: keys) }
+            base.hold.noteLook(isMounted: isMounted)
             do {
                 try lookForRetirement()
                 isMarkRefused = false
@@ -54,6 +59,8 @@ final class HeartbeatKeeper: Sendable {
             lookForTakeover()
             do {
                 try looked.get()
+                // A heartbeat would make it look mounted, and a restored copy would take its original for stopped.
+                guard isMounted else { throw NodeFailure("'\(marker.location)' has no backups. Mount its storage") }
                 // The file is then the other server's.
                 if !namesake.isWriting { mayExist = false }
                 if !base.hold.isHeld {
@@ -77,6 +84,11 @@ final class HeartbeatKeeper: Sendable {
             }
         } while stopping.rest(seconds: Double(interval.milliseconds) / 1_000)
         if mayExist { try? heartbeats.withdraw(author) }
+    }
+
+    private var isEmptyMountPoint: Bool {
+        heartbeats.isMissing && marker.isSet(in: base.folder.path)
+            && !Files.names(in: marker.location).contains(where: BackupFolder.isName)
     }
 
     private func lookForRetirement() throws {

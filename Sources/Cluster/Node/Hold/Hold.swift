@@ -29,6 +29,8 @@ package final class Hold: Sendable {
         var isWatched = true
         /// Whether another server writes this node's heartbeat.
         var namesake = OriginalWatch.Verdict.gone
+        /// Whether the last look for such a server was into the backup location itself, and no empty mount point.
+        var hasSeenLocation = false
         var saveFailure: String?
         var observers: [@Sendable () -> Void] = []
 
@@ -156,6 +158,13 @@ package final class Hold: Sendable {
     func note(namesake verdict: OriginalWatch.Verdict) { update { $0.namesake = verdict } }
 
     package var hasRunningNamesake: Bool { state.withLock { $0.namesake == .running } }
+
+    func noteLook(isMounted: Bool) { state.withLock { $0.hasSeenLocation = isMounted } }
+
+    /// Call it on finding backups, since a clone whose share is mounted late is held only by its next look.
+    func awaitLook() async {
+        await wait(until: .now + Self.briefLimit) { state.withLock { $0.hasSeenLocation } }
+    }
 
     func endLook() { update { $0.isLooking = false } }
 
