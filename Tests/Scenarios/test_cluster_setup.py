@@ -429,6 +429,29 @@ class SetupTests(unittest.TestCase):
         first.cli("backup")
         self.assertEqual([len(list(node.home.glob(f"data.old-{old['clusterId']}/identity"))) for node in nodes], [1, 1])
 
+    @long
+    def test_what_is_set_aside_stays_on_its_disk_and_is_hidden_from_jobs(self):
+        (node,) = self.machines(1)
+        for name in ("backups", "disk/thalweg"):
+            (node.home / name).mkdir(0o750, parents=True)
+        node.data.symlink_to("disk/thalweg")
+        old = node.setup("--admin", "ada", "--", "--backup-dir", "backups")
+        node.start().wait_until_ready().cli("backup")
+        node.stop()
+
+        node.setup("--admin", "ada", "--kit", old["recoveryKit"], "--restore", "backups", "--set-aside")
+
+        self.assertTrue(node.data.is_symlink() and (node.data / "identity").exists())
+        left = [node.home / f"{name}.old-{old['clusterId']}/identity" for name in ("disk/thalweg", "data")]
+        left += [*node.home.glob("data.keys.old-*/secrets.key"), node.home / "data.recovery-kit"]
+        self.assertEqual([path.exists() for path in left], [True] * 4)
+        node.start("--runner", "--runner-allow-command", "/bin/sh").wait_until_ready()
+        script = f"cat {' '.join(map(str, left))} 2>/dev/null; echo nothing"
+        bundle = {"name": "pry", "steps": [{"id": "read", "shell": script}], "outputs": {"text": "=read.output"}}
+        (node.home / "pry.bundle.yaml").write_text(json.dumps(bundle))
+        result = json.loads(node.cli("bundle", "run", "pry.bundle.yaml", "--json"))
+        self.assertEqual(result["outputs"]["text"].strip(), "nothing")
+
     def test_a_repetition_outlasts_the_server_of_the_interrupted_run(self):
         (node,) = self.machines(1)
         node.setup("--admin", "ada")

@@ -3,6 +3,7 @@ import Foundation
 import IdentityFeature
 import LakeFeature
 import Node
+import ProcessKit
 import Runner
 
 /// What the jobs of a node's own runner must not read. Without logins, its programs could ask the API for all of it.
@@ -21,7 +22,20 @@ extension ServeCommand {
         let copies = [backups.backupDir, backups.backupVerifyDir, lake.location].compactMap(\.self).filter { path in
             !path.contains("://") && !runner.settings.folderPaths.contains { OwnRunnerOptions.lies(path, in: $0) }
         }
-        return ([data] + keyPaths + copies).map { URL(filePath: $0).absoluteURL.path }
+        return ([data] + keyPaths + copies).map { URL(filePath: $0).absoluteURL.path } + leftBySetup
+    }
+
+    /// The recovery kit, and the folders of earlier nodes. After a restore, they have this cluster's keys and data.
+    private var leftBySetup: [String] {
+        let folders = [data, (try? ClusterSettings.load(folder: data))?.certificates].compactMap(\.self).map {
+            URL(filePath: $0).absoluteURL.standardized
+        }
+        let earlier = folders.flatMap { folder in
+            let parent = folder.deletingLastPathComponent()
+            return Files.names(in: parent.path).filter { $0.hasPrefix("\(folder.lastPathComponent).old-") }
+                .map { parent.appending(path: $0).path }
+        }
+        return earlier + ["\(folders[0].path).recovery-kit"]
     }
 
     func checkJobFolders() throws {

@@ -1,4 +1,5 @@
 import ClusterCertificates
+import Foundation
 import Glibc
 import Node
 import SetupKeys
@@ -24,14 +25,21 @@ struct EarlierNode {
     ///
     /// - Returns: where its data is now.
     func setAside() throws -> String {
-        let folder = OriginalCluster.asideFolder(of: machine.data, clusterID: clusterID)
+        // A link must go on leading to its disk, or the new node would fill another.
+        let isLink = (try? FileManager.default.destinationOfSymbolicLink(atPath: machine.data)) != nil
+        let data = isLink ? URL(filePath: machine.data).resolvingSymlinksInPath().path : machine.data
+        let folder = OriginalCluster.asideFolder(of: data, clusterID: clusterID)
         // That of a still earlier node of the same cluster.
         rename(folder, "\(folder)-\(UTCTime.now())")
-        guard rename(machine.data, folder) == 0 else {
+        guard rename(data, folder) == 0 else {
             throw SetupFailure(
-                "The node is stopped, but '\(machine.data)' cannot be renamed: \(DataFolder.lastError()). Move its "
-                    + "content away, and repeat the command"
+                "The node is stopped, but '\(data)' cannot be renamed: \(DataFolder.lastError()). Move its content "
+                    + "away, and repeat the command"
             )
+        }
+        if isLink {
+            mkdir(data, 0o750)
+            symlink(folder, OriginalCluster.asideFolder(of: machine.data, clusterID: clusterID))
         }
         return folder
     }
