@@ -71,6 +71,26 @@ import Testing
         }
     }
 
+    @Test(arguments: [1, 5, 100])
+    func `a count of the instances of some processes' private versions looks at no others`(count: Int) throws {
+        // given
+        let (state, view) = (try SQLiteState.inMemory(), View.processInstance)
+        let (id, version) = (view.position("processDefinitionId"), view.position("processDefinitionVersion"))
+        let filter = SearchFilter.all([
+            .compare(field: view.position("tenantId"), .equal, values: [.text("north")]),
+            .compare(field: view.position("state"), .in, values: [.text("ACTIVE"), .text("SUSPENDED")]),
+            .compare(field: id, .in, values: (0..<count).map { .text("process\($0)") }),
+            .compare(field: version, .less, values: [.integer(0)]),
+        ])
+
+        // when
+        let sql = try SearchQuery(SearchRequest(view: view, filter: filter)).values(of: [id, version])
+
+        // then
+        let plan = try Self.plan(of: sql.text, state)
+        #expect(plan.contains { $0.contains("process_instance_definition (processDefinitionKey=?)") }, "\(plan)")
+    }
+
     @Test func `a search for the open tasks of a name in any case looks at no others`() throws {
         // given
         let state = try SQLiteState.inMemory()

@@ -64,6 +64,8 @@ final class WebhookIndex: Sendable {
         var knownNames: [String: Set<String>] = [:]
         /// The processes whose latest versions have a path, first the one that has had it for longest.
         var claimants: [String: [String]] = [:]
+        /// Also those that are deleted, or have no connector: a private version may have one.
+        var processIDs: Set<String> = []
     }
 
     /// For the latest versions, and again for the older ones.
@@ -84,7 +86,7 @@ final class WebhookIndex: Sendable {
         if all.isEmpty || all.contains(where: { !$0.endpoints.allSatisfy(\.webhook.isProcessStart) }) {
             var models = privateModels.withLock { $0[tenantID] ?? [:] }
             do {
-                models = try await privateVersions(of: tenantID, known: models, call)
+                models = try await privateVersions(of: index.processIDs, in: tenantID, known: models, call)
             } catch {
                 // A group that is down must not stop the messages for all others.
                 if all.isEmpty { throw error }
@@ -128,13 +130,18 @@ final class WebhookIndex: Sendable {
     }
 
     /// Those with running instances. Only the group of its instance has one, so they are found by their instances.
-    private func privateVersions(of tenantID: String, known: [Key: Model], _ call: Call) async throws -> [Key: Model] {
-        let field = View.processInstance.position("processDefinitionVersion")
+    private func privateVersions(of processIDs: Set<String>, in tenantID: String, known: [Key: Model], _ call: Call)
+        async throws -> [Key: Model]
+    {
+        guard !processIDs.isEmpty else { return [:] }
+        let view = View.processInstance
+        // With the ids the search begins at the definitions. Otherwise it would read every running instance.
+        let filters: [SearchFilter] = [
+            .compare(field: view.position("processDefinitionId"), .in, values: processIDs.map { .text($0) }),
+            .compare(field: view.position("processDefinitionVersion"), .less, values: [.integer(0)]),
+        ]
         var models: [Key: Model] = [:]
-        for running in try await call.runningVersions(
-            tenantID: tenantID,
-            where: [.compare(field: field, .less, values: [.integer(0)])]
-        ) {
+        for running in try await call.runningVersions(tenantID: tenantID, where: filters) {
             models[running.key] = known[running.key]
             guard models[running.key] == nil else { continue }
             let row = try await call.seeingAll.queries { queries, _ in
@@ -159,7 +166,9 @@ final class WebhookIndex: Sendable {
             )
         }
         let all = try await search([view.equals("state", .text("ACTIVE"))], limit: 1)
-        guard let newest = all.rows.first?.integer("processDefinitionKey", of: view) else { return Index() }
+        // A private version may outlast all deployed ones.
+        let some = all.rows.isEmpty ? try await search([], limit: 1) : all
+        guard let newest = some.rows.first?.integer("processDefinitionKey", of: view) else { return Index() }
         let retired = try await Self.retired(in: tenantID, limit: 1, call)
         var index = Index(stamp: [Int64(all.totalItems), Int64(retired.totalItems), newest])
         if let known = indexes.withLock({ $0[tenantID] }), known.stamp == index.stamp, !all.hasMoreTotalItems,
@@ -183,6 +192,7 @@ final class WebhookIndex: Sendable {
                     indexes.withLock { $0[tenantID, default: Index()].byDefinition[key] = found }
                 }
                 index.byDefinition[key] = found
+                index.processIDs.insert(row.text("processDefinitionId", of: view))
                 if row.text("state", of: view) == "ACTIVE" { kept.append(key) }
                 if isNewest, !retiredKeys.contains(key) { open.insert(key) }
             }
