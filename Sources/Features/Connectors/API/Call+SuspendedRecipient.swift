@@ -1,3 +1,4 @@
+import Gateway
 import HTTPAPI
 import Identifiers
 import ProcessEngine
@@ -12,7 +13,15 @@ extension Call {
             view.equals("tenantId", .text(tenantID)), view.equals("messageSubscriptionType", .text("PROCESS_EVENT")),
             .related(.processInstance, View.processInstance.equals("state", .text("SUSPENDED"))),
         ]
-        let rows = try await currentPage(SearchRequest(view: view, filter: .all(filters), limit: 1)).rows
+        let search = SearchRequest(view: view, filter: .all(filters), limit: 1)
+        let rows: [ViewRow]
+        do {
+            rows = try await currentPage(search).rows
+        } catch let problem as Problem where problem.status == 503 {
+            // A group that is down must not stop the messages for all others.
+            rows = try await seeingAll.queries { queries, _ in try await queries.search(search, consistency: .stale) }
+                .rows
+        }
         return rows.first?.integer("processInstanceKey", of: view).map { Key($0) }
     }
 }
