@@ -25,6 +25,7 @@ import Testing
     ]
     /// Keys of things that belong to no tenant.
     private static let clusterKeys = ["authorizationKey", "drillKey", "invitationKey"]
+    private static let takingModels = ["/v2/deployments", "/thalweg/v1/deployments/check", "/thalweg/v1/rehearsals"]
     /// Bodies that get past the check of their syntax, by the end of the path.
     private static let bodies = [
         "{jobKey}/error": #"{"errorCode":"a"}"#, "{jobKey}": #"{"changeset":{"retries":1}}"#,
@@ -122,6 +123,21 @@ import Testing
         let hasBody = route.body != .ignored
         let query = route.pattern.contains("{jobKey}/files") ? "?jobLeaseToken=a" : ""
         let target = "/" + segments.joined(separator: "/") + query
+        if Self.takingModels.contains(route.pattern) {
+            let parts = [
+                ("name=\"tenantId\"", keys["tenantId"]?.removingPercentEncoding ?? ""),
+                (
+                    "name=\"resources\"; filename=\"guarded.bpmn\"",
+                    try String(contentsOfFile: Locations.model("guarded"), encoding: .utf8)
+                ),
+            ]
+            let form = parts.map { "--part\r\nContent-Disposition: form-data; \($0)\r\n\r\n\($1)\r\n" }.joined()
+            var request = HTTPRequest.post(target, form + "--part--\r\n")
+            (request.contentType, request.fields) = ("multipart/form-data; boundary=part", account.fields)
+            let reply = try await account.server.send(request)
+            #expect(reply.status != 400, "\(route.name): \(reply)")
+            return reply
+        }
         return try await account.send(route.method.rawValue, target, hasBody ? body : "")
     }
 
@@ -137,7 +153,9 @@ import Testing
         var found = 0
         for route in Self.guarded where route.need == .login && words.contains(where: route.pattern.contains) {
             let (reply, full) = (try await Self.ask(route, keys, as: user), try await Self.ask(route, keys, as: root))
-            #expect(reply.status == full.status && reply.body == full.body, "\(route.name): \(reply)")
+            // A story shows refused requests only to readers of the audit log.
+            let isSame = reply.body == full.body || route.pattern.hasSuffix("/story")
+            #expect(reply.status == full.status && isSame, "\(route.name): \(reply)")
             if reply.isSuccess, !Self.isEmptyPage(reply) { found += 1 }
         }
         #expect(found > 25)
@@ -187,6 +205,7 @@ import Testing
         try await TestServer.withLogin { root in
             let keys = try await Self.fill(root, tenant: "<default>")
             let (other, own) = (try await root.user("other"), try await root.user("own"))
+            try await root.grant("other", "RESOURCE", "other.txt", "DELETE_RESOURCE")
             for (user, process) in [("other", "one-task"), ("own", "guarded")] {
                 for verb in ["READ", "UPDATE", "CANCEL", "MODIFY", "SUSPEND", "DELETE"] {
                     try await root.grant(user, "PROCESS_DEFINITION", process, "\(verb)_PROCESS_INSTANCE")

@@ -94,9 +94,10 @@ enum CheckRoutes {
         guard let row = try await own(.resourceVersion) else {
             throw Problem.notFound("No process definition or resource with key \(key) is deployed")
         }
-        let processes = try await DeployedProcesses(call, tenantID: row.text("tenantId", of: .resourceVersion))
         let file = DeployedVersion(file: row)
+        if case .file(let kind) = file.kind { try call.authorize { try $0.require(.deletion(of: kind), on: file.id) } }
         guard !file.isDeleted else { return [] }
+        let processes = try await DeployedProcesses(call, tenantID: row.text("tenantId", of: .resourceVersion))
         var callers = RunningCallers(processes)
         guard file.kind == .file(.decisionRequirements) else { return try await callers.objections(toDeleting: [file]) }
         let decisions = try await processes.files(

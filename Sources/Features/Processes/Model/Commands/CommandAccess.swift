@@ -24,16 +24,21 @@ extension Command.Deploy {
     }
 }
 
+extension Permission {
+    /// For a resource that is no process.
+    package static func deletion(of kind: ResourceKind?) -> Permission {
+        switch kind {
+        case nil, .service?: .deleteResource
+        case .decisionRequirements?, .decision?: .deleteDecisions
+        case .form?, .embeddedForm?: .deleteForm
+        }
+    }
+}
+
 extension Command.DeleteResource {
     package func authorize(_ access: Access, in state: any GroupState) throws {
         if let file = try state.fileVersion(key), access.belongs(to: file.tenantID) {
-            let permission: Permission =
-                switch file.kind {
-                case nil, .service?: .deleteResource
-                case .decisionRequirements?, .decision?: .deleteDecisions
-                case .form?, .embeddedForm?: .deleteForm
-                }
-            return try access.require(permission, on: file.resourceID)
+            return try access.require(.deletion(of: file.kind), on: file.resourceID)
         }
         try access.require(.deleteProcess, on: access.process(ofDefinition: key, state))
     }
