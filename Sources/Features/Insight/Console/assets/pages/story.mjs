@@ -52,7 +52,7 @@ export function story(console) {
     const action = (/** @type {any} */ line) => word('story', line.action);
     return card(
         t('story.title'),
-        local.story.gaps.map((/** @type {string} */ gap) => h('p', { class: 'more' }, t(`story-gap.${gap}`))),
+        local.story.gaps.map((/** @type {string} */ gap) => h('p', { class: 'more' }, word('story-gap', gap))),
         listTable(console, {
             title: t('story.title'),
             items: local.story.items,
