@@ -13,6 +13,8 @@ import StateMachine
 /// Reads histories on a node, with the caller's permissions.
 struct NodeHistory: HistorySource {
     private static let byteLimit = 256 << 20
+    /// Of each kind that is held in memory.
+    static let rowLimit = 200_000
     /// The events between two instances are skipped if that saves this many milliseconds of them.
     private static let gap: Int64 = 60_000
     private static let keysAtOnce = 1_000
@@ -45,7 +47,14 @@ struct NodeHistory: HistorySource {
         var items: [JSONValue] = []
         let schema = SearchSchema.of(view)
         for filter in filters {
-            try await call.forEachRow(of: view, filter) { items.append(try Self.item($0, schema)) }
+            try await call.forEachRow(of: view, filter) { row in
+                guard items.count < Self.rowLimit else {
+                    throw Problem.invalid(
+                        "The rehearsal would read more than \(Self.rowLimit) \(rows.rawValue). Use fewer --instances"
+                    )
+                }
+                items.append(try Self.item(row, schema))
+            }
         }
         return items
     }

@@ -71,8 +71,9 @@ enum RehearsalRoute {
                 from: source
             )
             var lists: [[JSONValue]] = []
+            let share = min(change.count, max(1, NodeHistory.rowLimit / max(1, rehearsal.processIDs.count)))
             for id in rehearsal.processIDs {
-                lists.append(try await source.finishedInstances(of: id, in: change.tenantID, limit: change.count))
+                lists.append(try await source.finishedInstances(of: id, in: change.tenantID, limit: share))
             }
             return try await rehearsal.run(
                 ChangeRehearsal.choose(change.count, from: lists),
