@@ -3,17 +3,6 @@ import Records
 // The permissions that the engine's commands require, in one place so that they can be reviewed.
 // docs/reference/permissions.md has the same as a table.
 
-extension Access {
-    /// For a change of an instance's model. Whoever may deploy and migrate can give it any model anyway.
-    package func requireChange(of instance: Key, _ state: any GroupState) throws {
-        do {
-            try require(.modifyInstance, instance: instance, state)
-        } catch is Rejection where allows(.deploy) {
-            try require(.updateInstance, instance: instance, state)
-        }
-    }
-}
-
 // MARK: Deployments and starts
 
 extension Command.Deploy {
@@ -344,7 +333,9 @@ extension Command.CreateBatchOperation {
 extension Command.AddBatchItems {
     /// The node that has searched for the items has left out those that the requester may not change.
     package func authorize(_ access: Access, in state: any GroupState) throws {
-        guard try state.batchOperation(key)?.actorID == access.subject else { throw unknown("a batch operation", key) }
+        guard try state.batchOperation(key)?.actorID == access.subject else {
+            throw access.unknown("a batch operation", key)
+        }
     }
 }
 
@@ -353,7 +344,7 @@ extension Command.ControlBatchOperation {
     func authorize(_ access: Access, in state: any GroupState) throws {
         guard let operation = try state.batchOperation(key),
             access.was(operation.actorID, at: operation.startedAt) || !access.isConfined
-        else { throw unknown("a batch operation", key) }
+        else { throw access.unknown("a batch operation", key) }
         if operation.state == .created, operation.actorID == access.subject { return }
         try access.require(.updateBatch)
     }
@@ -365,88 +356,5 @@ extension Command.RehearseChange {
         if operation.kind == .delete { return try Command.DeleteInstance(key: key).authorize(access, in: state) }
         try access.require(operation.kind.itemPermission, instance: key, state)
         try operation.authorizeTarget(access, state)
-    }
-}
-
-// MARK: Key lookup
-
-/// The same message for a missing key and for one of another tenant.
-private func unknown(_ noun: String, _ key: Key) -> Rejection {
-    Rejection(.notFound, "The key \(key) does not belong to \(noun), or it has ended")
-}
-
-extension Access {
-    fileprivate func process(ofDefinition key: Key, _ state: any GroupState) throws -> String {
-        guard let definition = try state.definition(key), belongs(to: definition.tenantID) else {
-            throw unknown("a process definition", key)
-        }
-        return definition.processID
-    }
-
-    /// The id of the process that an entity belongs to.
-    ///
-    /// - Parameter instance: nil if the entity does not exist.
-    private func process(of instance: Key?, _ noun: String, _ key: Key, _ state: any GroupState) throws -> String {
-        guard let instance, let record = try state.processInstance(instance), belongs(to: record.tenantID) else {
-            throw unknown(noun, key)
-        }
-        return try process(ofDefinition: record.definitionKey, state)
-    }
-
-    fileprivate func require(_ permission: Permission, instance key: Key, _ state: any GroupState) throws {
-        guard !isAdministrator else { return }
-        try require(permission, on: process(of: key, "a process instance", key, state))
-    }
-
-    fileprivate func require(_ permission: Permission, element key: Key, _ state: any GroupState) throws {
-        guard !isAdministrator else { return }
-        let instance = try state.elementInstance(key)?.processInstanceKey
-        try require(permission, on: process(of: instance, "an element or process instance", key, state))
-    }
-
-    fileprivate func require(incident key: Key, _ state: any GroupState) throws {
-        guard !isAdministrator else { return }
-        try require(
-            .updateInstance,
-            on: process(of: state.incident(key)?.processInstanceKey, "an incident", key, state)
-        )
-    }
-
-    fileprivate func require(job key: Key, _ state: any GroupState) throws {
-        guard !isAdministrator else { return }
-        guard let job = try state.job(key), belongs(to: job.tenantID) else { throw unknown("a job", key) }
-        if allows(.work, on: job.type) || allows(.updateInstance) { return }
-        try require(.updateInstance, on: process(of: job.processInstanceKey, "a job", key, state))
-    }
-
-    /// - Parameter action: `CLAIM`, `COMPLETE` or `UPDATE`, which includes the other two.
-    fileprivate func require(_ action: String, task key: Key, _ state: any GroupState) throws {
-        guard !isAdministrator else { return }
-        guard let task = try state.userTask(key) else { throw unknown("a user task", key) }
-        let processID = try process(of: task.processInstanceKey, "a user task", key, state)
-        if allows(action, on: task, of: processID) { return }
-        try require(.process("\(action)_USER_TASK"), on: processID)
-    }
-
-    package func isAssignee(of task: UserTaskRecord) -> Bool {
-        task.assignee.map { isNamed($0, at: task.assignedAt ?? task.createdAt) } ?? false
-    }
-
-    package func isCandidateUser(of task: UserTaskRecord) -> Bool {
-        task.candidateUsers.contains { isNamed($0, at: task.offeredAt ?? task.createdAt) }
-    }
-
-    /// Whether a permission on the process, or on the people that the task names, allows the action.
-    package func allows(_ action: String, on task: UserTaskRecord, of processID: String) -> Bool {
-        var properties = [Access.everything]
-        if isAssignee(of: task) { properties.append("assignee") }
-        if isCandidateUser(of: task) { properties.append("candidateUsers") }
-        if task.candidateGroups.contains(where: isInGroup) || task.candidateRoles.contains(where: roles.contains) {
-            properties.append("candidateGroups")
-        }
-        return [action, "UPDATE"].contains { word in
-            allows(.process("\(word)_USER_TASK"), on: processID)
-                || properties.contains { allows(.userTask(word), on: $0) }
-        }
     }
 }
