@@ -110,6 +110,33 @@ class SavingTests(BrowserTest):
         )
         self.look(page, "story")
 
+    def test_breaking_running_work_takes_consent(self):
+        def hooked(name):
+            settings = {"inbound.type": "io.camunda:webhook:1", "inbound.context": "shared", "inbound.method": "any"}
+            lines = "".join(f'<z:property name="{key}" value="{value}"/>' for key, value in settings.items())
+            inside = f"<extensionElements><z:properties>{lines}</z:properties></extensionElements>"
+            return model(name, f'<startEvent id="s">{inside}</startEvent>')
+
+        call = (
+            '<sequenceFlow id="g" sourceRef="t" targetRef="c"/><callActivity id="c"><extensionElements>'
+            '<z:calledElement processId="left"/></extensionElements></callActivity>'
+        )
+        keys = self.api.deploy(hooked("left"), model("caller", TASK + call))
+        self.api.start("caller")
+        page = self.open(self.node, "editor")
+        choose_file(page, "right.bpmn", hooked("right"))
+        press(page, "Deploy")
+        dialog = page.locator("dialog")
+        expect(dialog).to_contain_text("would both have the webhook 'shared'")
+        expect(dialog.get_by_role("button", name="Deploy")).to_be_disabled()
+        page.keyboard.press("Escape")
+
+        self.go(page, f"process/{keys['left']}")
+        press(page, "Delete version")
+        expect(dialog).to_contain_text("still needed by 1 running instance of 'caller'")
+        tick(dialog.get_by_label("Delete it anyway"))
+        answer(page, "Delete version", Type="left")
+
     def test_a_draft_follows_its_person_and_two_tabs_lose_nothing(self):
         page = self.open(self.node, "editor/new-bundle")
         source = page.get_by_label("Source of the bundle")

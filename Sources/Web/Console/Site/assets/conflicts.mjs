@@ -1,6 +1,6 @@
 // Saves that name the version which they began from, and what the reader is shown when that is no longer the latest.
 
-import { Problem, Reader } from './api.mjs';
+import { Problem, query, Reader } from './api.mjs';
 import { lineChanges } from './difference.mjs';
 import { h } from './element.mjs';
 import { JSONText, serialized, spread } from './json.mjs';
@@ -17,6 +17,21 @@ export class Conflict extends Problem {
 /** One of the `changes` of a conflict. */
 export const change = (text, older, newer) =>
     h('div', null, h('p', { class: 'banner' }, text), newer !== undefined && lineChanges(older, newer));
+
+/**
+ * What a deployment or a deletion would break, as `changes` of a dialog.
+ * @param {string} path of the check
+ * @param {object | FormData} body
+ * @returns {Promise<object[]>}
+ */
+export async function objections(path, body) {
+    const answer = await query(path, { body, time: 60_000 }).catch(error => {
+        // The change itself will be refused with a better reason, or the node is of an earlier release.
+        if (![400, 403, 404, 405].includes(error.status)) throw error;
+        return { objections: [] };
+    });
+    return answer.objections.map(({ message }) => change(t('conflict.breaks', { reason: message })));
+}
 
 /**
  * @param {() => Promise<void>} check throws a `Conflict` if there is a version that the reader has not seen

@@ -108,12 +108,18 @@ export function deleteButton(console, name, text, send, form = {}) {
     return formButton(console, { ...deletion, ...form }, { label: t('delete') });
 }
 
-/** @param {string[]} [basedOn] what must be the latest versions, such as `form:claim@3` */
-export function deployFiles(files, tenantId, basedOn) {
+/** @type {(files: {name: string, content: any}[], tenantId: string) => FormData} */
+export function deploymentForm(files, tenantId) {
     const form = new FormData();
     for (const { name, content } of files) form.append('resources', new Blob([content]), name);
-    for (const version of basedOn ?? []) form.append('basedOn', version);
     form.append('tenantId', tenantId);
+    return form;
+}
+
+/** @param {string[]} [basedOn] what must be the latest versions, such as `form:claim@3` */
+export function deployFiles(files, tenantId, basedOn) {
+    const form = deploymentForm(files, tenantId);
+    for (const version of basedOn ?? []) form.append('basedOn', version);
     return command('POST', basedOn ? '/thalweg/v1/deployments' : '/v2/deployments', form);
 }
 

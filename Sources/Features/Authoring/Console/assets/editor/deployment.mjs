@@ -1,10 +1,10 @@
 // Deploys files so that they replace no version which the reader has neither begun from nor been shown.
 
 import { Reader } from '../api.mjs';
-import { change, Conflict, sendUnlessStale } from '../conflicts.mjs';
+import { change, Conflict, objections, sendUnlessStale } from '../conflicts.mjs';
 import { parseXML } from '../diagram/xml.mjs';
 import { h } from '../element.mjs';
-import { deployFiles } from '../resources.mjs';
+import { deployFiles, deploymentForm } from '../resources.mjs';
 import { t } from '../text.mjs';
 import { decodedFile, isBundle, latestOf } from './files.mjs';
 import { loadOrigin, mayReadFile, originText } from './origin.mjs';
@@ -39,9 +39,11 @@ export class Deployment {
 
     async review(reader, tenantId) {
         const [basedOn, changes] = [[], []];
+        let hasProcess = false;
         for (const file of this.files) {
             const text = typeof file.content === 'string' ? file.content : decodedFile(file.content);
             const { kind, ids } = definitionsOf(file, text);
+            hasProcess ||= kind === 'process';
             const readable = ids.filter(id => id && mayReadFile(this.console, kind, id));
             const found = await Promise.all(readable.map(id => latestOf(reader, { kind, id, tenantId })));
             // The other ids of a file have keys of their own, but the same text.
@@ -55,6 +57,9 @@ export class Deployment {
                 const note = origin && h('p', { class: 'more' }, t('origin.of', { ...about, origin }));
                 changes.push([note, change(t(this.warning, about), latest.text, text)]);
             }
+        }
+        if (hasProcess) {
+            changes.push(...(await objections('/thalweg/v1/deployments/check', deploymentForm(this.files, tenantId))));
         }
         return Object.assign(this, { tenantId, basedOn, changes });
     }

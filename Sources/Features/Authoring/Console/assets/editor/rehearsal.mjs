@@ -3,6 +3,7 @@
 import { command } from '../api.mjs';
 import { h } from '../element.mjs';
 import { count } from '../figures.mjs';
+import { deploymentForm } from '../resources.mjs';
 import { linkTo } from '../route.mjs';
 import { t } from '../text.mjs';
 
@@ -51,11 +52,8 @@ function shown({ report, error }) {
 export function rehearsalField(console, files, tenant) {
     const states = new Map();
     const begin = (/** @type {string} */ tenantId) => {
-        const form = new FormData();
-        for (const { name, content } of files) form.append('resources', new Blob([content]), name);
-        form.append('tenantId', tenantId);
         states.set(tenantId, {});
-        command('POST', '/thalweg/v1/rehearsals', form, { time: 600_000 })
+        command('POST', '/thalweg/v1/rehearsals', deploymentForm(files, tenantId), { time: 600_000 })
             .then(
                 report => states.set(tenantId, { report }),
                 error => states.set(tenantId, { error }),

@@ -2,12 +2,13 @@
 
 import { allOf, command } from '../api.mjs';
 import { retiredAmong, retiredSign } from '../bundles.mjs';
+import { objections } from '../conflicts.mjs';
 import { isFlowNode } from '../diagram/model.mjs';
 import { drawing } from '../drawing.mjs';
 import { loadOrigin, originText } from '../editor/origin.mjs';
 import { h } from '../element.mjs';
 import { counted, totalOf } from '../figures.mjs';
-import { formButton } from '../forms.mjs';
+import { askLoaded } from '../forms.mjs';
 import { modelOf } from '../models.mjs';
 import { button, choice, heading, link, nothing } from '../parts.mjs';
 import { may, mayForMany, mayOnInstances } from '../rights.mjs';
@@ -90,15 +91,21 @@ async function load(reader, console) {
     return { definition, drawn, versions, instances, retired, origin, ...shown };
 }
 
-const deletion = (console, definition) => ({
-    title: t('process.delete'),
-    kind: 'danger',
-    text: t('process.delete-question', { version: definition.version, count: console.data.instances.totalItems }),
-    typed: definition.processDefinitionId,
-    send: () => command('POST', `/v2/resources/${definition.processDefinitionKey}/deletion`, {}),
-    done: t('process.deleted'),
-    then: () => console.go('#/processes'),
-});
+function askToDelete(console, definition) {
+    const path = `/resources/${definition.processDefinitionKey}/deletion`;
+    const check = () => objections(`/thalweg/v1${path}/check`, {});
+    return askLoaded(console, check, changes => ({
+        title: t('process.delete'),
+        kind: 'danger',
+        text: t('process.delete-question', { version: definition.version, count: console.data.instances.totalItems }),
+        typed: definition.processDefinitionId,
+        changes,
+        consent: t('process.delete-anyway'),
+        send: () => command('POST', `/v2${path}`, {}),
+        done: t('process.deleted'),
+        then: () => console.go('#/processes'),
+    }));
+}
 
 function actions(console) {
     const { definition, versions } = console.data;
@@ -116,7 +123,8 @@ function actions(console) {
         choice(t('process.show'), query.show ?? '', shows, show => console.filter({ show })),
         mayOnInstances(console, 'READ', id) && link(t('page.insight'), linkTo('insight', key)),
         may(console, 'RESOURCE CREATE') && button(t('editor.edit'), () => console.go(linkTo('editor', key))),
-        may(console, 'RESOURCE DELETE_PROCESS', id) && formButton(console, deletion(console, definition)),
+        may(console, 'RESOURCE DELETE_PROCESS', id) &&
+            button(t('process.delete'), () => askToDelete(console, definition), { kind: 'danger' }),
         mayForMany(console, 'migrate', id) &&
             may(console, 'BATCH READ') &&
             button(t('bulkchange.title'), () => console.go(linkTo('migration', undefined, { from: key }))),

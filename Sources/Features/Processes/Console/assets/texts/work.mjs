@@ -35,6 +35,7 @@ export const workTexts = {
         'Version {version} lässt sich nicht mehr starten. Darauf {count|läuft|laufen} jetzt {count} ' +
             '{count|Instanz|Instanzen}.',
     ],
+    'process.delete-anyway': ['Delete it anyway', 'Trotzdem löschen'],
     'process.deleted': ['The version is deleted.', 'Die Version ist gelöscht.'],
     'variables.further': ['Other variables', 'Weitere Variablen'],
     'heat.count': ['Heat by count', 'Hitze nach Anzahl'],

@@ -21,6 +21,7 @@ export const savingTexts = {
         '{name} was deleted after you opened it. Saving would bring it back.',
         '{name} wurde gelöscht, nachdem Sie es geöffnet haben. Speichern würde es wieder anlegen.',
     ],
+    'conflict.breaks': ['This would break running work: {reason}.', 'Das würde laufende Arbeit stören: {reason}.'],
     'conflict.replace': ['Use my version anyway', 'Trotzdem meine Fassung verwenden'],
     'problem.412': [
         'Nothing was saved. Check the difference first.',
