@@ -11,6 +11,12 @@ package struct TimerInterval: Hashable, Sendable {
     /// Whether it leads to a later time.
     package var isPositive: Bool { months >= 0 && milliseconds >= 0 && (months > 0 || milliseconds > 0) }
 
+    /// Whether a text is an interval, or a repetition of one, that nodes below feature level 6 cannot read.
+    package static func isInLowerCase(_ text: String) -> Bool {
+        guard let last = text.split(separator: "/").last else { return false }
+        return last.contains(where: \.isLowercase) && TimerInterval(String(last)) != nil
+    }
+
     /// Parses `[±]P[nY][nM][nD][T[nH][nM][n[.n]S]]` with at least one part, or `[±]PnW`. Each number may have a sign
     /// of its own, as in `PT-1H-30M`. Letters may be in lower case. Nil for anything else, and beyond 64 bits.
     package init?(_ text: String) {

@@ -355,6 +355,14 @@ import Testing
         #expect("time" + timer.kind.rawValue == kind.lowercased())
     }
 
+    @Test(arguments: [
+        ("R/PT30S", 1), ("R/PT30s", 6), ("R/2027-01-31T12:00:00@Europe/Berlin/P1D", 1), ("=\"R/PT30s\"", 1),
+    ])
+    func `a timer in lower case waits for nodes that can read it`(text: String, level: Int) throws {
+        let model = try TestModels.parse(TestModels.timer("startEvent", "id=\"x\"", "timeCycle", text))
+        #expect(Int(model.featureLevel) == level)
+    }
+
     @Test func `a non-interrupting boundary timer may repeat`() throws {
         let event = try Self.element(
             "b",

@@ -175,6 +175,13 @@ import Testing
         #expect(looks == [0, 1])
     }
 
+    @Test func `a duration in lower case is stored only when all nodes can read it`() throws {
+        let earlier = try ScheduleWorld(level: 5)
+        let (upper, lower) = (#""every":"PT30M","timeZone":"UTC""#, #""every":"PT30m","timeZone":"UTC""#)
+        #expect(refusal(.invalidState) { try earlier.save(lower) }.contains("level 6"))
+        #expect(try earlier.save(upper) != nil && world.save(lower) != nil)
+    }
+
     @Test func `a trigger publishes a message, and keeps an event that has no key`() throws {
         let publish = #","publish":{"name":"paid","correlationKey":"=if trigger.id = \"a\" then 7 else null"}"#
         try save(.webhook, publish)

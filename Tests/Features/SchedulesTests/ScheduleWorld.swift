@@ -135,6 +135,7 @@ final class ScheduleWorld {
         at time: String = "2026-01-05T12:00:00Z",
         letterLimit: Int64? = nil,
         hasRealEngine: Bool = false,
+        level: FeatureLevel? = nil,
         makeState: () throws -> any TransactionalState = { PlainState() }
     ) throws {
         state = try makeState()
@@ -143,21 +144,27 @@ final class ScheduleWorld {
         self.hasRealEngine = hasRealEngine
         now = GroupTime(seconds: try Self.seconds(time))
         try follower.begin()
-        try lead()
+        try lead(at: level)
     }
 
     static func seconds(_ time: String) throws -> Int64 {
         try #require(FEELDateTime(time)?.epochSeconds(FixedOffsetRules()))
     }
 
-    private func lead() throws {
+    private func lead(at level: FeatureLevel? = nil) throws {
         let scheduler = Scheduler(engine: engine, rules: zones)
         if let letterLimit { scheduler.letterLimit = letterLimit }
         let machine =
             hasRealEngine
             ? GroupMachine(group: 1, environment: EngineEnvironment(modelReader: bpmnModelReader, timeZoneRules: zones))
             : GroupMachine(group: 1, catalogue: Self.catalogue, runtimes: [scheduler, ClusterState()])
-        memory = try MemoryMachine(machine, on: state, follower: follower, keyCounter: memory?.keyCounter ?? 0)
+        memory = try MemoryMachine(
+            machine,
+            on: state,
+            follower: follower,
+            keyCounter: memory?.keyCounter ?? 0,
+            level: level
+        )
     }
 
     /// The follower leads from here on, and knows nothing but its rows.

@@ -74,6 +74,7 @@ extension ModelBuilder {
             )
             return nil
         }
+        if case .literal = expression, TimerInterval.isInLowerCase(text) { self.draft.featureLevel = 6 }
         return TimerDefinition(kind: kind, expression: expression)
     }
 

@@ -1,3 +1,4 @@
+import BPMNModel
 import Identifiers
 import JSON
 package import Records
@@ -51,6 +52,7 @@ package struct SaveSchedule: ScheduleCommand {
     package func execute(in transaction: Transaction, as request: RequestID) throws -> Answer? {
         try ScheduleName.check(target.name)
         let wanted = try ScheduleDefinition(definition)
+        if try JSONParser.parse(definition).hasLowerCaseDuration { try transaction.require(6) }
         let text = JSONScanner.compacted(definition)
         let earlier = try transaction.state.schedule(target.name, tenantID: tenantID)
         let isNew = earlier == nil || earlier?.progress.isRemoved == true
@@ -254,5 +256,13 @@ extension ScheduleCommand {
             throw Rejection(.invalidState, "'\(target.name)' was \(event) meanwhile. Look at it, and save again")
         }
         return max(transaction.now, (last ?? 0).later(by: 1))
+    }
+}
+
+extension JSONValue {
+    /// Of a schedule's definition, which is stored as it was written.
+    fileprivate var hasLowerCaseDuration: Bool {
+        if let text = stringValue { return TimerInterval.isInLowerCase(text) }
+        return objectValue?.members.contains { $0.key != "variables" && $0.value.hasLowerCaseDuration } ?? false
     }
 }
