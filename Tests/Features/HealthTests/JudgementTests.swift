@@ -87,6 +87,20 @@ import Testing
         #expect(verdicts == [.healthy, .healthy, .healthy])
     }
 
+    @Test func `a dead man's switch gets no pings while nothing can be committed`() {
+        let world = HealthWorld(routes: [AlarmRoute(channel: "ping", audience: .deadMan)])
+        for node in [2, 3] {
+            world[node].facts.disk = (available: 0, total: 1 << 40)
+            (world[node].facts.isRefusingCommands, world[node].facts.isReplicationPaused) = (true, true)
+        }
+        world.run(seconds: 10, tick: 250)
+        let before = world.told("ping").count
+
+        world.run(seconds: 200, tick: 1_000)
+
+        #expect(world.told("ping").count == before)
+    }
+
     @Test func `a full disk and a lost node leave no majority`() {
         fillDisk(of: 2)
         world[3].condition = .crashed

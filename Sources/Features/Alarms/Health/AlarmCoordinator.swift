@@ -14,6 +14,8 @@ struct AlarmCoordinator: Sendable {
     /// While it is set, alarms are kept, and at most those about the hold are sent.
     var isHeld = false
     var isHoldAnnounced = false
+    /// Whether the cluster can commit nothing, although it may have leaders.
+    var standsStill = false
     /// This node's local alarms, used while the cluster cannot record any.
     private(set) var ownRegistry: AlarmRegistry?
     private(set) var dispatchers: [ChannelDispatcher] = []
@@ -136,7 +138,8 @@ struct AlarmCoordinator: Sendable {
             let notice = dispatchers[index].next(
                 from: registry,
                 isWithoutQuorum: isAlone,
-                isServing: !isAlone && !isHeld && picture.hasQuorum == true && picture.leaderlessGroups.isEmpty,
+                isServing: !isAlone && !isHeld && !standsStill && picture.hasQuorum == true
+                    && picture.leaderlessGroups.isEmpty,
                 now: now,
                 maySend: maySend
             )

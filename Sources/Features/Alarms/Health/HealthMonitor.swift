@@ -106,6 +106,7 @@ package struct HealthMonitor: Sendable {
         if awake >= commits.next { commits = (commits.later, picture.commitIndexes, awake + Self.lagLimit) }
         let standing = standstills.observe(picture, now: awake)
         verdict = HealthVerdict(picture, earlierCommits: commits.earlier, standstills: standing)
+        keeper.standsStill = verdict.standstill != nil
         if facts.backlog != engine.backlog { engine = (facts.backlog, facts.backlog?.findings(policy) ?? []) }
         chores.observe(facts, picture, now: awake)
         let registry = keeper.ownRegistry ?? shared.registry
