@@ -31,6 +31,8 @@ package struct JobArgument: Sendable {
     package enum Syntax: Sendable {
         case url
         case html
+        /// The body of a request, which may be XML or JSON.
+        case body
         /// The path of a file or object. In a list or an object, also the items and the members `path` and `file`.
         case path
         /// A program and its first arguments. Further ones are in the argument with this name.

@@ -100,4 +100,17 @@ import Testing
             #expect(try self.arguments(step, v: value).objectValue?["url"]?.stringValue == expected)
         }
     }
+
+    @Test(arguments: [
+        ("<a>${{ v }}</a>", "Müller & <Söhne>\r\n", "<a>Müller &amp; &lt;Söhne&gt;&#13;\n</a>"),
+        (#"<a b="${{ v }}"/>"#, "\"\n", #"<a b="&quot;&#10;"/>"#),
+        ("<a><![CDATA[${{ v }}]]></a>", "&]]>", "<a><![CDATA[&]]]]><![CDATA[>]]></a>"),
+        (#"{"a": "${{ v }}", "b": ${{ to json(v) }} }"#, "\"", #"{"a": "\"", "b": "\"" }"#),
+        ("<@ada> ${{ v }}", "&", "<@ada> &"), ("${{ v }}", "<a>&amp;</a>", "<a>&amp;</a>"),
+    ])
+    func `a value in a body of XML or JSON is escaped`(body: String, value: String, expected: String) throws {
+        let with = try self.arguments("http: {url: 'http://shop', body: '\(body)'}", v: value)
+
+        #expect(with.objectValue?["body"]?.stringValue == expected)
+    }
 }

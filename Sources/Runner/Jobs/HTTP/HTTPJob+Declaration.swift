@@ -16,7 +16,7 @@ extension HTTPJob: BuiltInJob {
             JobArgument("method", .text, "Unless given, `GET`, or `POST` if there is a body."),
             JobArgument("query", .map(.scalar), "Query parameters."),
             JobArgument("headers", .map(.scalar), "Request headers."),
-            JobArgument("body", .any, "A string as is, anything else as JSON."),
+            JobArgument("body", .any, "A string as is, anything else as JSON.").written(as: .body),
             JobArgument("form", .map(.any), "Instead of `body`: URL-encoded fields. A list repeats its field."),
             JobArgument(
                 "multipart",

@@ -145,6 +145,15 @@ enum ProcessChanges {
             ].contains(where: step.computes)
         },
         StepChange(
+            "body-escaped",
+            "Once the file is deployed again, '${{ }}' escapes its values in a 'body' that is XML or JSON.",
+            remedy: "Remove your own escaping, and deploy it again. To insert markup, write the body as an expression."
+        ) { step in
+            let body = step.text("http.body")
+            return !step.isDrawn && body.firstRange(of: "${{") != nil
+                && body.first { !$0.isWhitespace }.map { "<{[".contains($0) } == true
+        },
+        StepChange(
             "paging-whole",
             "Paging also takes a page 0, and fails if it repeats or misses items.",
             remedy: "Write the number of the first page into 'query'. A method other than GET needs that."

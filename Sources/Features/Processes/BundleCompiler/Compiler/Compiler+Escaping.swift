@@ -9,6 +9,7 @@ extension Compiler {
     mutating func planEscaping(of node: YAMLNode, as argument: JobArgument, in job: YAMLNode) {
         switch argument.syntax {
         case .url?: self.escapings[node.position] = .url
+        case .body?: if node.isTemplate { self.escapings[node.position] = .body }
         case .path?:
             if case .map(.text) = argument.type {
                 for entry in node.entries ?? [] { self.planEscaping(ofPaths: entry.value) }

@@ -4,6 +4,7 @@ enum Escaping {
     case url
     case shell
     case html
+    case body
     case path
 
     /// A template: a text before each value, and one after the last.
@@ -27,14 +28,61 @@ enum Escaping {
         case .url: Self.url(template)
         case .shell: Self.shell(template)
         case .html: Self.html(template)
+        case .body: Self.body(template)
         case .path: Self.path(template)
         }
     }
 
+    private static let entities = [("&", "&amp;"), ("<", "&lt;"), (">", "&gt;"), ("\"", "&quot;"), ("'", "&#39;")]
+
     private static func html(_ template: Template) -> [Formula] {
-        let entities = [("&", "&amp;"), ("<", "&lt;"), (">", "&gt;"), ("\"", "&quot;"), ("'", "&#39;")]
         var template = template
-        template.values = template.values.map { value in entities.reduce(value) { $0.replacing($1.0, with: $1.1) } }
+        template.values = template.values.map { $0.replacing(Self.entities) }
+        return template.parts
+    }
+
+    /// The author's own text shows the syntax, because the content type may come from a connection or an expression.
+    private static func body(_ template: Template) -> [Formula] {
+        let text = template.texts.joined(separator: "_")[...].trimmed
+        switch (text.first, text.last) {
+        case ("<", ">"): return Self.xml(template)
+        case ("{", "}"), ("[", "]"): return Self.json(template)
+        default: return template.parts
+        }
+    }
+
+    private static func xml(_ template: Template) -> [Formula] {
+        var template = template
+        var before = ""
+        func isInside(_ start: String, _ end: String) -> Bool {
+            before.ranges(of: start).last.map { !before[$0.upperBound...].contains(end) } ?? false
+        }
+        for (index, value) in template.values.enumerated() {
+            before += template.texts[index]
+            if isInside("<![CDATA[", "]]>") {
+                template.values[index] = value.replacing(#"\]\]>"#, with: "]]]]><![CDATA[>")
+            } else {
+                // A parser would turn these into a line feed, or in an attribute into spaces.
+                let blanks = [(#"\r"#, "&#13;")] + (isInside("<", ">") ? [(#"\n"#, "&#10;"), (#"\t"#, "&#9;")] : [])
+                template.values[index] = value.replacing(Self.entities + blanks)
+            }
+        }
+        return template.parts
+    }
+
+    /// Only a value inside a string is escaped. Elsewhere it is a number, or JSON from `to json`.
+    private static func json(_ template: Template) -> [Formula] {
+        var template = template
+        var (isInString, isEscaped) = (false, false)
+        for (index, value) in template.values.enumerated() {
+            for byte in template.texts[index].utf8 {
+                if byte == UInt8(ascii: "\""), !isEscaped { isInString.toggle() }
+                isEscaped = byte == UInt8(ascii: "\\") && !isEscaped
+            }
+            guard isInString else { continue }
+            let quoted = Formula(source: "to json(\(value.source))", of: [value])
+            template.values[index] = quoted.replacing(#"^"|"$"#, with: "")
+        }
         return template.parts
     }
 
@@ -142,6 +190,10 @@ extension Formula {
     fileprivate func replacing(_ pattern: String, with text: String) -> Formula {
         let source = "replace(\(self.source), \(Formula(text: pattern).source), \(Formula(text: text).source))"
         return Formula(source: source, of: [self])
+    }
+
+    fileprivate func replacing(_ pairs: [(String, String)]) -> Formula {
+        pairs.reduce(self) { $0.replacing($1.0, with: $1.1) }
     }
 
     fileprivate func asserting(_ condition: String, _ cause: String) -> Formula {
