@@ -66,7 +66,8 @@ package struct LoopOutput: Hashable, Sendable {
     package var collection: String
     /// What each inner instance adds to it.
     package var element: ModelExpression
-    /// The variable from which `element` reads, if it does nothing else: each inner instance has its own.
+    /// The variable from which `element` reads, if it does nothing else, or a tool's result. Each inner instance has
+    /// its own.
     package var variable: String?
 
     package init(collection: String, element: ModelExpression, variable: String? = nil) {

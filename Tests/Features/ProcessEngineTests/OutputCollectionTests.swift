@@ -18,6 +18,10 @@ import Testing
             let body = try #require(try engine.elements(instance).first { $0.elementID == "ask" }).key
             func local() throws -> String? { try engine.variable("answers", in: body, of: instance) }
             #expect(try local() == (copied == 3 ? "[null,null,null]" : "null"))
+            for job in jobs {
+                let given = job.variables.entries.first { $0.name == "answers" }
+                #expect(given?.value == Array("[null,null,null]".utf8))
+            }
 
             try engine.complete(jobs[2].key, ["answer": "true"])
             #expect(try local() == (copied == 3 ? "[null,null,true]" : "null"))

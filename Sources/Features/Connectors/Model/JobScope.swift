@@ -72,12 +72,12 @@ package struct ShowJobScope: CommandKind, FieldCoded {
         )
         var size = 0
         for name in names {
-            for key in chain.dropFirst(mapped.contains(name) ? 1 : 0) + [instance.key] {
-                guard let found = try state.variable(name, scope: key, processInstance: instance.key) else { continue }
-                scope.variables.entries.append(.init(name: name, value: found.value))
-                size += found.value.count
-                break
+            let scopes = chain.dropFirst(mapped.contains(name) ? 1 : 0) + [instance.key]
+            guard let value = try transaction.visibleVariable(name, chain: scopes, instance: instance.key) else {
+                continue
             }
+            scope.variables.entries.append(.init(name: name, value: value))
+            size += value.count
             guard size <= Self.byteLimit else {
                 throw Rejection(.invalidState, "The mappings with secrets read more than 4 MiB of variables. Read less")
             }

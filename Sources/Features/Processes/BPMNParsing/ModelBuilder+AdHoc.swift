@@ -20,7 +20,7 @@ extension ModelBuilder {
         )
         if let settings = context.extensions[.adHoc] {
             definition.activeElements = self.expression("activeElementsCollection", of: settings)
-            definition.output = self.readLoopOutput(settings)
+            definition.output = self.readLoopOutput(settings, callsTools: true)
             if case .literal(let text) = definition.activeElements {
                 self.report(
                     .adHocElements,

@@ -85,7 +85,7 @@ extension ModelBuilder {
     }
 
     /// The variables that the expression reads; empty if it is invalid, which has been reported already.
-    private static func variables(of source: String) -> [String] {
+    static func variables(of source: String) -> [String] {
         do throws(FEELSyntaxError) {
             return try FEELExpression(source).variableNames
         } catch {

@@ -20,7 +20,7 @@ extension ModelBuilder {
         }
         switch self.tree[marker].name {
         case "multiInstanceLoopCharacteristics":
-            context.element.loop = self.readMultiInstance(marker, supplied: context.element.suppliedCollection)
+            context.element.loop = self.readMultiInstance(marker, of: context.element)
         case "standardLoopCharacteristics": context.element.loop = self.readStandardLoop(marker)
         default: self.reportUnsupported("an unknown loop marker on", at: marker)
         }
@@ -52,12 +52,14 @@ extension ModelBuilder {
         )
     }
 
-    private mutating func readMultiInstance(_ node: Int, supplied: ModelExpression?) -> LoopDefinition? {
+    private mutating func readMultiInstance(_ node: Int, of element: Element) -> LoopDefinition? {
         let events = self.readLoopEvents(node)
         let isSequential = self.flag("isSequential", of: node, default: false)
         let condition = self.readLoopExpression("completionCondition", of: node)
         let settings = self.readExtensions(of: node)[.loopCharacteristics]
-        guard let repetition = self.readRepetition(node, settings, supplied: supplied) else { return nil }
+        guard let repetition = self.readRepetition(node, settings, supplied: element.suppliedCollection) else {
+            return nil
+        }
         var loop = LoopDefinition(
             repetition,
             isSequential: isSequential,
@@ -66,7 +68,8 @@ extension ModelBuilder {
         )
         if let settings {
             loop.inputElement = self.loopVariable("inputElement", of: settings, .loopInput)
-            loop.output = self.readLoopOutput(settings)
+            let callsTools = element.kind == .adHocSubProcess || loop.inputElement == "toolCall"
+            loop.output = self.readLoopOutput(settings, callsTools: callsTools)
         }
         return loop
     }
@@ -141,7 +144,9 @@ extension ModelBuilder {
         return text
     }
 
-    mutating func readLoopOutput(_ node: Int) -> LoopOutput? {
+    /// - Parameter callsTools: whether an inner instance may be the call of an agent's tool. Each then has its own
+    ///   `toolCallResult`, or a tool that sets none would report that of the previous one.
+    mutating func readLoopOutput(_ node: Int, callsTools: Bool) -> LoopOutput? {
         let collection = self.loopVariable("outputCollection", of: node, .loopOutput)
         let element = self.expression("outputElement", of: node)
         if collection == nil, element == nil { return nil }
@@ -157,6 +162,7 @@ extension ModelBuilder {
         }
         let words = source.split(whereSeparator: \.isWhitespace)
         let path = words.count == 1 ? self.variablePath(String(words[0])) : nil
-        return LoopOutput(collection: collection, element: element, variable: path?.first)
+        let toolResult = callsTools ? Self.variables(of: source).first { $0 == "toolCallResult" } : nil
+        return LoopOutput(collection: collection, element: element, variable: path?.first ?? toolResult)
     }
 }

@@ -22,7 +22,8 @@ extension Lifecycle {
         } else if !result.isEmpty {
             let chain = try scopeChain(active.record)
             if active.element.outputMappings.isEmpty {
-                try variables.deliver(result, of: active, chain: chain[...])
+                let own = try outputCollections.withoutCopies(result, chain: chain, instance: active.instance.key)
+                try variables.deliver(own, of: active, chain: chain[...])
             } else {
                 try variables.setAllLocal(result, of: active)
             }

@@ -4,8 +4,8 @@ import JSON
 import Records
 
 /// A sub-process whose elements are activated by id: by an expression, later by clients, or by a job worker, which gets
-/// a new job whenever an inner instance completes. Each activated element runs in an inner instance, with its
-/// successors and its own variables.
+/// a new job whenever an inner instance or a non-interrupting event sub-process completes. Each activated element runs
+/// in an inner instance, with its successors and its own variables.
 struct AdHocBehavior: ElementBehavior {
     func activate(_ active: ActiveElement, chain: [Key], in execution: Execution) throws {
         guard let definition = active.element.adHoc else {
@@ -148,12 +148,12 @@ struct AdHocSubProcesses: EnginePart, EmitsEvents, QueuesSteps, UsesExpressions,
         return true
     }
 
-    /// The effect of a completed inner instance on its ad-hoc sub-process. Nil for other elements, and after an event
-    /// sub-process has interrupted it.
+    /// The effect of a completed inner instance on its ad-hoc sub-process, or of an event sub-process that reports to
+    /// the worker. Nil for other elements, and after an event sub-process has interrupted it.
     func adHocPass(of active: ActiveElement) throws -> LoopPass? {
-        guard active.record.kind == .adHocSubProcessInnerInstance, let scope = active.record.scopeKey,
-            let outer = try state.elementInstance(scope), outer.letsInsideGoOn,
-            let definition = active.model.elements[active.index].adHoc, let loop = try state.loop(scope)
+        let place = active.record.kind == .adHocSubProcessInnerInstance ? active.index : active.reportsTo
+        guard let place, let scope = active.record.scopeKey, let outer = try state.elementInstance(scope),
+            outer.letsInsideGoOn, let definition = active.model.elements[place].adHoc, let loop = try state.loop(scope)
         else { return nil }
         var pass = LoopPass(loop: scope)
         let chain = try scopeChain(active.record)
@@ -169,7 +169,7 @@ struct AdHocSubProcesses: EnginePart, EmitsEvents, QueuesSteps, UsesExpressions,
             pass.isLast = try loops.holds(condition, "the completion condition", in: active, chain: chain)
             pass.endsRemaining = definition.cancelsRemaining
         }
-        if !pass.isLast, let job = active.model.elements[active.index].job, loop.count == .max {
+        if !pass.isLast, let job = active.model.elements[place].job, loop.count == .max {
             let outer = try located(outer)
             pass.nextJob = try jobs.prepareJob(job, for: outer, chain: Array(chain.dropFirst()))
         }
@@ -322,6 +322,20 @@ extension CompiledProcess {
         adHocDescriptions[scope] = writer.bytes
         return writer.bytes
     }
+}
+
+extension ActiveElement {
+    /// For a non-interrupting event sub-process in an ad-hoc sub-process with a worker: the index of the latter.
+    fileprivate var reportsTo: Int? {
+        guard record.kind == .eventSubProcess, let parent = element.parent, model.elements[parent].adHoc != nil,
+            model.elements[parent].job != nil
+        else { return nil }
+        let starts = (instance.process.eventSubProcessStarts[parent] ?? []).map { model.elements[$0] }
+        return starts.contains { $0.parent == index && !$0.isInterrupting } ? parent : nil
+    }
+
+    /// The local variable that has the result of such an event sub-process.
+    var reportedVariable: String? { reportsTo.flatMap { model.elements[$0].adHoc?.output?.variable } }
 }
 
 extension Element {

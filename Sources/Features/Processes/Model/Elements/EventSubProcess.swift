@@ -27,6 +27,7 @@ extension Triggers {
         var handler = lifecycle.newElement(index, scope: scope.key, instance: scope.instance, consumedFlows: 0)
         try emit(ElementEntered(record: handler.record, consumedFlows: 0, takenFlows: []))
         handler.isNew = false
+        if let name = handler.reportedVariable { try self.variables.setLocal(name, Array("null".utf8), of: handler) }
         var event = lifecycle.newElement(start, scope: handler.key, instance: scope.instance, consumedFlows: 0)
         try lifecycle.enterActivated(&event)
         // The event's variables are local to the event sub-process, or to the event if it has mappings.

@@ -49,13 +49,17 @@ struct Mappings: EnginePart, UsesDataTypes, UsesExpressions, UsesTransaction, Us
     func applyOutputMappings(of active: ActiveElement) throws {
         if active.element.outputMappings.isEmpty { return }
         let targets = Self.targets(of: active, in: try scopeChain(active.record))
-        let document = try outputs(of: active, overlay: [:])
+        var document = try outputs(of: active, overlay: [:])
+        let reported = active.reportedVariable.flatMap { name in
+            document.entries.firstIndex { $0.name.hasSameBytes(as: name) }.map { document.entries.remove(at: $0) }
+        }
         // All or none are written, because a retry evaluates them all again.
         for entry in document.entries {
             try dataTypes.checkType(of: entry.name, entry.value, along: targets, instance: active.instance.key)
         }
         try undoLog.note(document, for: active)
         try variables.writeAtExit(document, of: active, chain: targets)
+        if let reported { try variables.setLocal(reported.name, reported.value, of: active) }
     }
 
     /// The output element of a loop instance may be one of its local variables.

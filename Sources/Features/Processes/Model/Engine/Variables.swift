@@ -1,10 +1,12 @@
 import BPMNModel
 import FEEL
+import Identifiers
 import Records
+package import StateMachine
 
 /// Reads variables, and is the only way for the rest of the engine to write them. Each kind of writer has an entry,
 /// which applies its access list and locks; `VariableStore` then checks the types.
-struct Variables: EnginePart, UsesDataTypes, UsesRegions, UsesServiceData, UsesVariableStore {
+struct Variables: EnginePart, UsesDataTypes, UsesOutputCollections, UsesRegions, UsesServiceData, UsesVariableStore {
     let core: Core<Self>
 
     /// Writes for a client: exactly at an element instance, or where the variables are seen from it.
@@ -90,19 +92,14 @@ struct Variables: EnginePart, UsesDataTypes, UsesRegions, UsesServiceData, UsesV
         if !names.isEmpty {
             var entries: [VariableDocument.Entry] = []
             for name in names where !entries.contains(where: { $0.name.hasSameBytes(as: name) }) {
-                for scope in chain {
-                    if let found = try state.variable(name, scope: scope, processInstance: instance) {
-                        entries.append(.init(name: name, value: found.value))
-                        break
-                    }
-                }
+                guard let value = try nearest(name, chain: chain[...], instance: instance) else { continue }
+                entries.append(.init(name: name, value: value))
             }
             return VariableDocument(entries)
         }
-        let scopes = try chain.reversed().map { try state.variables(scope: $0, processInstance: instance) }
-            .filter { !$0.isEmpty }
+        let scopes = try chain.reversed().map { try locals(of: $0, instance: instance) }.filter { !$0.isEmpty }
         // Usually one scope has them all, and no name can hide another.
-        if scopes.count == 1 { return VariableDocument(scopes[0].map { .init(name: $0.name, value: $0.value) }) }
+        if scopes.count == 1 { return VariableDocument(scopes[0]) }
         var entries: [VariableDocument.Entry] = []
         var positions: [TextID: Int] = [:]
         for variables in scopes {
@@ -111,7 +108,7 @@ struct Variables: EnginePart, UsesDataTypes, UsesRegions, UsesServiceData, UsesV
                     entries[position].value = found.value
                 } else {
                     positions[TextID(found.name)] = entries.count
-                    entries.append(.init(name: found.name, value: found.value))
+                    entries.append(found)
                 }
             }
         }
@@ -120,9 +117,16 @@ struct Variables: EnginePart, UsesDataTypes, UsesRegions, UsesServiceData, UsesV
 
     /// The value of the nearest variable with this name; nil if there is none.
     func stored(_ name: String, chain: ArraySlice<Key>, instance: Key) throws -> FEELValue? {
+        try nearest(name, chain: chain, instance: instance).map { try VariableConversion.value(of: $0) }
+    }
+
+    /// The same as JSON.
+    fileprivate func nearest(_ name: String, chain: ArraySlice<Key>, instance: Key) throws -> [UInt8]? {
         for scope in chain {
-            if let found = try state.variable(name, scope: scope, processInstance: instance) {
-                return try VariableConversion.value(of: found.value)
+            if let found = try state.variable(name, scope: scope, processInstance: instance),
+                let value = try outputCollections.wholeValue(of: found)
+            {
+                return value
             }
         }
         return nil
@@ -130,8 +134,13 @@ struct Variables: EnginePart, UsesDataTypes, UsesRegions, UsesServiceData, UsesV
 
     /// The variables directly in an element's scope.
     func visibleLocals(of active: ActiveElement) throws -> VariableDocument {
-        let variables = try state.variables(scope: active.key, processInstance: active.instance.key)
-        return VariableDocument(variables.map { .init(name: $0.name, value: $0.value) })
+        VariableDocument(try locals(of: active.key, instance: active.instance.key))
+    }
+
+    func locals(of scope: Key, instance: Key) throws -> [VariableDocument.Entry] {
+        try state.variables(scope: scope, processInstance: instance).compactMap { found in
+            try outputCollections.wholeValue(of: found).map { .init(name: found.name, value: $0) }
+        }
     }
 
     func checkNames(_ document: VariableDocument) throws {
@@ -148,5 +157,12 @@ struct Variables: EnginePart, UsesDataTypes, UsesRegions, UsesServiceData, UsesV
                 throw Rejection(.invalidArgument, "The variable '\(entry.name.prefix(100))' is given more than once")
             }
         }
+    }
+}
+
+extension Transaction {
+    /// The nearest variable with this name as a worker gets it, in JSON; nil if there is none.
+    package func visibleVariable(_ name: String, chain: ArraySlice<Key>, instance: Key) throws -> [UInt8]? {
+        try Execution(self).variables.nearest(name, chain: chain, instance: instance)
     }
 }

@@ -190,8 +190,7 @@ struct Compensations: EnginePart, EmitsEvents, QueuesSteps, UsesLifecycle, UsesR
             document = try undoLog.values(of: completed.elementInstanceKey, seenIn: thrower)
             try undo.protect(handler)
         } else {
-            let locals = try state.variables(scope: completed.elementInstanceKey, processInstance: instance.key)
-            document = VariableDocument(locals.map { .init(name: $0.name, value: $0.value) })
+            document = VariableDocument(try variables.locals(of: completed.elementInstanceKey, instance: instance.key))
         }
         try variables.createAll(document, scope: handler.key, instance: instance.key)
         var kept = completed

@@ -208,11 +208,8 @@ struct UndoLog: EnginePart, EmitsEvents, UsesTransaction, UsesCompensations, Use
         while let scope = next, let outer = scope.scopeKey, !visible.contains(scope.key) {
             // The local variables of a bundle's step are its arguments, which its `undo` does not see.
             let isHidden = scope.kind == .multiInstanceBody || scope.key == completed && host.model.isBundle
-            let locals =
-                isHidden ? [] : try state.variables(scope: scope.key, processInstance: scope.processInstanceKey)
-            for local in locals where names.insert(TextID(local.name)).inserted {
-                entries.append(.init(name: local.name, value: local.value))
-            }
+            let locals = isHidden ? [] : try variables.locals(of: scope.key, instance: scope.processInstanceKey)
+            for local in locals where names.insert(TextID(local.name)).inserted { entries.append(local) }
             next = try state.elementInstance(outer)
         }
         return VariableDocument(entries)
