@@ -4,6 +4,8 @@ import base64
 import fcntl
 import json
 import os
+import re
+import shlex
 import shutil
 import socket
 import ssl
@@ -371,6 +373,30 @@ class SetupTests(unittest.TestCase):
             for site in ("south", "main"):
                 wait_for(f"the switch-over to {site}", lambda site=site: new.run("cluster", "switch-over", "--to", site).returncode == 0)
             self.assertEqual(new.roles(), {1: "voter", 2: "learner"})
+
+    @long
+    def test_the_command_in_the_alarm_gets_reverted_work_back(self):
+        (node,) = self.machines(1)
+        backups, image = node.home / "the backups", node.home / "image"
+        backups.mkdir()
+        kit = node.setup("--admin", "ada", "--", "--backup-dir", backups)["recoveryKit"]
+        shutil.copytree(node.data, image)
+        node.start().wait_until_ready()
+        node.cli("deploy", ONE_TASK)
+        lost = node.cli("start", "one-task").strip()
+        node.cli("backup")
+        node.stop()
+        shutil.rmtree(node.data)
+        image.rename(node.data)
+        node.start().wait_until_ready()
+
+        (alarm,) = wait_for("the alarm", lambda: [each for each in node.get("/alarms")["items"] if each["kind"] == "other-history"])
+        command = shlex.split(re.search(r"'thalweg (cluster setup .*)' on this node", alarm["summary"])[1])
+        node.stop()
+        node.cli(*({"NAME": "ada", "KIT": kit}.get(word, word) for word in command), "--data", "data")
+        node.start().wait_until_ready()
+
+        self.assertIn(lost, node.cli("instances", "--json"))
 
     @long
     def test_one_command_turns_backups_on_and_one_on_each_machine_restores(self):

@@ -72,7 +72,8 @@ class RevertTests(unittest.TestCase):
         options = (*lake, "--backup-retention", "1s")
         site.serve(*options).add(8)
         site.expect_alarms("other-history:node-1", "other-history:lake")
-        self.assertIn(f"thalweg restore --from {backup} ", site.alarms()["other-history:node-1"])
+        command = f"thalweg restore --from {backup} --data DATA --backup-key-file "
+        self.assertIn(command, site.alarms()["other-history:node-1"])
         site.back_up()
         self.assertEqual((contents(backup), contents(site.root / "lake")), kept)
         (news,) = wait_for("the announcement", lambda: site.announcements(cursor))
@@ -124,6 +125,7 @@ class RevertTests(unittest.TestCase):
         cursor, lost = latest(site.api), site.revert()
         site.serve().add(40)
         site.expect_alarms(*(f"other-history:node-{node}" for node in site.nodes))
+        self.assertIn("--data DATA --new-ca CA --certs CERTS", site.alarms()["other-history:node-1"])
         wait_for("the announcement", lambda: site.announcements(cursor))
         self.assertEqual(site.restored(backup), lost)
         site.cli("backup", "keep-history")

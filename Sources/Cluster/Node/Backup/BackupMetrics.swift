@@ -1,16 +1,7 @@
-package import Gateway
+import Gateway
 import Identifiers
 
 extension BackupStatus {
-    /// What `otherHistories` means, and the steps for both choices; nil without any.
-    package var otherHistoryText: String? {
-        guard let other = otherHistories.first else { return nil }
-        let more = otherHistories.count > 1 ? ". 'thalweg backup list' names \(otherHistories.count - 1) more" : ""
-        return "its backups have work until \(other.until.text) that this server lacks, as after a revert. To go on "
-            + "without it, run 'thalweg backup keep-history'. To get it back, stop all nodes, move their data away, "
-            + "and run 'thalweg restore --from \(directory)/\(other.backup) --data DATA'\(more)"
-    }
-
     func metricsText(now: WallTime) -> String {
         let newest = backups.last
         // Infinite without a backup, so that a rule on the age also fires when there has never been one.

@@ -67,7 +67,7 @@ final class HealthSensors: Sendable {
         if let status = base.vitals.backupStatus {
             facts.backupTrouble = status.verificationFailure
             facts.goneBackups = status.areGone ? status.goneText : nil
-            facts.otherHistory = status.otherHistoryText
+            facts.otherHistory = base.otherHistoryText(of: status)
             facts.backupLocation = status.directory
             facts.backupFailure = status.failure ?? status.archiveFailure
             facts.archiveDelaySeconds = status.archiveDelay?.components.seconds

@@ -120,9 +120,8 @@ final class LakeService: NodeService {
 
     func otherHistoryText(until: GroupTime) -> String {
         "The lake has events until \(DateTime.text(until.rawValue)) that this server lacks, as after a revert, so it "
-            + "is not written. To go on without them, run 'thalweg backup keep-history'. To get that work back, stop "
-            + "all nodes, move their data away, 'thalweg restore' a backup that reaches so far, and run 'thalweg lake "
-            + "resume'"
+            + "is not written. To go on without them, run 'thalweg backup keep-history'. To get that work back, "
+            + "restore a backup that reaches so far, and run 'thalweg lake resume'"
     }
 
     private func abandonOtherHistory() async throws -> [String] {

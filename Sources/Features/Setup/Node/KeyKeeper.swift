@@ -46,6 +46,7 @@ actor KeyKeeper: NodeService {
         declinesBackupKey = try files?.backups == nil && Protections(folder: node.folder.path).declinesBackupKey
         // Before the first backup. A node that is only opened for a recovery changes nothing.
         if let files, files.backups == nil, !declinesBackupKey { try Self.encrypt(with: &keys, in: folder, on: node) }
+        node.configuration.backups?.keyFile.noteKit()
         self.settings = settings
         self.hasOtherCertificate = files?.clients.map(resolved) != resolved(folder.certificateFile)
         self.node = node
