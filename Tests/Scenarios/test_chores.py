@@ -5,7 +5,7 @@ import os
 import shutil
 import unittest
 
-from harness import PROJECT, binary_under_test, free_port, long, past_release, wait_for
+from harness import LONG, PROJECT, binary_under_test, free_port, long, past_release, wait_for
 from test_settings import Servers
 
 OWN = "/thalweg/v1"
@@ -43,7 +43,7 @@ class Restarts(unittest.TestCase):
         site.write_channel(type="syslog", match=["test"])
         site.serve(1, "--alarms", "alarms.json")
 
-        for name in ("alarms.json", "secrets.key"):
+        for name in ("alarms.json", "secrets.key") if LONG else ("alarms.json",):
             (site.root / name).rename(site.root / "away")
             refusal = site.cli("cluster", "restart", "--accept-pause", check=False).stderr
             self.assertRegex(refusal, f"Node 1: it could not start again: .*{name}")
@@ -98,24 +98,34 @@ class Restarts(unittest.TestCase):
 
 
 class WayBack(unittest.TestCase):
-    def test_the_last_release_can_return_until_the_finish_and_restores_all_before_it(self):
-        last = past_release("0.5.0", "--stored")
-        site = Servers(self.addCleanup, nodes=3)
-        install(site, last)
+    def setUp(self):
+        self.last = past_release("0.5.0", "--stored")
+        self.site = site = Servers(self.addCleanup, nodes=3)
+        install(site, self.last)
         found(site)
         (site.root / "backups").mkdir()
         site.write_channel(type="syslog", match=["test"])
         site.serve(1, "--backup-dir", "backups", "--backup-log-every", "1s", "--alarms", "alarms.json")
-        site.api.deploy({"one-task.bpmn": (PROJECT / "docs/examples/one-task.bpmn").read_text()})
         install(site, binary_under_test())
-        upgrade = ["cluster", "upgrade", "--keep-level", "--accept-pause"]
-        (site.root / "alarms.json").rename(site.root / "away")
-        self.assertIn("could not start again", site.cli(*upgrade, check=False).stderr)
-        (site.root / "away").rename(site.root / "alarms.json")
-        site.cli(*upgrade)
+
+    def upgrade(self, *options, check=True):
+        return self.site.cli("cluster", "upgrade", "--keep-level", "--accept-pause", *options, check=check)
+
+    def test_a_kept_level_allows_only_the_settings_of_the_last_release(self):
+        site = self.site
+        self.upgrade("--no-backup")
 
         site.write_channel(type="slack", url=f"http://127.0.0.1:{free_port()}/")
         self.assertIn("needs feature level 6", site.refusal("set", "alarms", "alarms.json"))
+
+    @long
+    def test_a_new_node_keeps_the_level_and_the_last_release_restores_all_before_the_finish(self):
+        site = self.site
+        site.api.deploy({"one-task.bpmn": (PROJECT / "docs/examples/one-task.bpmn").read_text()})
+        (site.root / "alarms.json").rename(site.root / "away")
+        self.assertIn("could not start again", self.upgrade(check=False).stderr)
+        (site.root / "away").rename(site.root / "alarms.json")
+        self.upgrade()
         join(site, 2)
         self.assertTrue(site.apis[2].call("GET", f"{OWN}/cluster/status")["isLevelKept"])
         site.cli("backup")
@@ -123,11 +133,12 @@ class WayBack(unittest.TestCase):
 
         backup = json.loads(site.cli("cluster", "upgrade", "--finish", "--json").stdout)["backup"]
 
+        site.write_channel(type="slack", url=f"http://127.0.0.1:{free_port()}/")
         site.cli("settings", "set", "alarms", "alarms.json")
         site.halt(2)
         site.halt(1)
         shutil.rmtree(site.root / "node1")
-        install(site, last)
+        install(site, self.last)
         site.run("restore", "--from", backup, "--data", "node1", "--trial")
         site.serve(1)
         self.assertEqual(len(site.api.search("/v2/process-instances")), 1)

@@ -5,7 +5,7 @@ import shutil
 import unittest
 from pathlib import Path
 
-from backups import Site, files_in
+from backups import BACKUPS, Site, files_in
 from event_stream import latest, read
 from harness import long, wait_for
 from lakes import LAKE, flush, table_status, verify
@@ -56,6 +56,25 @@ def contents(folder):
 
 
 class RevertTests(unittest.TestCase):
+    def test_backups_and_lake_are_evidence_of_a_revert(self):
+        site, lake = Machines(self.addCleanup), ("--lake", "lake", "--lake-every", "1s")
+        backup = site.serve(*lake).back_up()
+        site.take_images()
+        site.serve(*lake).add()
+        flush(site.api)
+        site.archived()
+        self.assertEqual(site.alarms(), {})
+        cursor, _ = latest(site.api), site.revert()
+        kept = contents(backup), contents(site.root / "lake")
+
+        site.serve(*lake).add(3)
+
+        site.expect_alarms("other-history:node-1", "other-history:lake")
+        wait_for("the announcement", lambda: site.announcements(cursor))
+        self.assertEqual((contents(backup), contents(site.root / "lake")), kept)
+        self.assertEqual(site.api.call("POST", f"{BACKUPS}/keep-history", {})["abandoned"], [backup, "lake"])
+
+    @long
     def test_backups_and_lake_keep_the_lost_work_until_an_operator_has_chosen(self):
         site, lake = Machines(self.addCleanup, key=True), ("--lake", "lake", "--lake-every", "1s")
         site.serve(*lake).add(2)
@@ -147,7 +166,7 @@ class RevertTests(unittest.TestCase):
 
 
 class EmptyMountPointTests(unittest.TestCase):
-    def test_no_backup_goes_to_an_empty_mount_point_unasked(self):
+    def test_neither_backups_nor_data_go_to_an_empty_mount_point_unasked(self):
         site = Machines(self.addCleanup).serve()
         site.back_up()
         site.kill()
@@ -159,6 +178,10 @@ class EmptyMountPointTests(unittest.TestCase):
         site.cli("backup", "--anew")
         self.assertFalse(site.status()["areGone"])
         wait_for("the heartbeat", (site.root / "backups/heartbeats").exists)
+
+        site.lose_disks()
+        (site.root / "node1").mkdir()
+        self.assertIn("To begin anew", site.attempt("serve", "--data", "node1", "--port", "0").stderr)
 
     @long
     def test_a_clone_whose_share_is_mounted_late_takes_no_backup(self):
@@ -179,6 +202,7 @@ class EmptyMountPointTests(unittest.TestCase):
         self.assertEqual(clone.status()["otherHistories"], [])
         self.assertEqual([path.name for path in site.root.glob("backups/*-node1")], [Path(backup).name])
 
+    @long
     def test_a_server_does_not_begin_anew_where_its_data_was(self):
         def refusal(*options):
             result = site.attempt("serve", "--data", "node1", "--port", "0", *options)
