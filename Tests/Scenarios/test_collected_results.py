@@ -70,9 +70,17 @@ class CollectedResults(ServiceCase):
         job, results = self.asked(key, "large")
         self.assertTrue(results == [*expected, (3, "late")])
 
-        read(job, 2_000_000)
-        (incident,) = wait_for("the incident", lambda: self.search("/v2/incidents", processInstanceKey=key))
-        self.assertEqual(incident["errorType"], "MESSAGE_SIZE_EXCEEDED")
+        self.choose(job, ("read", 4))
+        too_much = self.job(key, "large-read")
+        self.set_variables(key, other="x" * 2_900_000)
+        activation = f"/v2/element-instances/ad-hoc-activities/{job['elementInstanceKey']}/activation"
+        self.call(activation, {"elements": [{"elementId": "call"}]})
+        self.complete(too_much, toolCallResult="x" * 2_000_000)
+
+        def stopped():
+            return self.search("/v2/incidents", processInstanceKey=key, errorType="MESSAGE_SIZE_EXCEEDED")
+
+        wait_for("both incidents", lambda: sorted(each["elementId"] for each in stopped()) == ["agent", "call"])
 
     def test_the_jobs_and_calls_of_a_long_loop_see_its_results(self):
         loop = marker(inputCollection="=for n in 1..251 return n", outputCollection="all", outputElement="=answer")

@@ -1,5 +1,7 @@
 import BPMNModel
 import FEEL
+import Records
+import StateMachine
 
 /// Starts another process and waits for its end.
 struct CallActivityBehavior: ElementBehavior {
@@ -44,6 +46,7 @@ struct CallActivityBehavior: ElementBehavior {
             runZone: try execution.expressions.zoneOfRun(active.instance.record),
             typesKey: typesKey
         )
+        try checkSize(of: variables, givenBy: active)
         let child = execution.newKey()
         try execution.lifecycle.enterActivated(&active, waitsFor: child)
         try execution.triggers.openTriggers(triggers, for: active)
@@ -65,6 +68,18 @@ struct CallActivityBehavior: ElementBehavior {
         )
         record.typesKey = typesKey
         try execution.instances.createInstance(record, process: called, variables: variables, starts: [start])
+    }
+
+    /// The copies must fit into one entry of the log.
+    private func checkSize(of variables: VariableDocument, givenBy active: ActiveElement) throws {
+        let size = variables.entries.reduce(0) { $0 + $1.name.utf8.count + $1.value.count }
+        guard size > RequestSize.byteLimit else { return }
+        throw StepFailure(
+            type: .messageSizeExceeded,
+            message: "'\(active.element.id)' would pass \(size) bytes of variables, and the limit is "
+                + "\(RequestSize.byteLimit). Make them smaller, or pass only some with input mappings and "
+                + "propagateAllParentVariables=\"false\""
+        )
     }
 
     private func businessID(
