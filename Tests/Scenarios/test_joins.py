@@ -78,13 +78,26 @@ def camt_entry(entry, version, chance):
     )
 
 
-def camt(accounts, version, chance):
+def camt_balance(code, amount):
+    side = tag("CdtDbtInd", "DBIT" if amount < 0 else "CRDT")
+    return tag("Bal", nested("Tp/CdOrPrtry/Cd", code), tag("Amt", abs(amount), Ccy="EUR"), side)
+
+
+def camt(accounts, version, chance, opening=Decimal("-100.00"), error=0, codes=None):
+    """`error` is added to each closing balance."""
+
+    def balances(entries):
+        booked = [(entry, payment) for entry in entries if entry.status == "BOOK" for payment in entry.payments]
+        change = sum(-payment.amount if entry.direction == "DBIT" else payment.amount for entry, payment in booked)
+        first, last = codes or ("PRCD" if version == "02" else "OPBD", "CLBD")
+        return camt_balance(first, opening) + camt_balance(last, opening + change + error) + camt_balance("CLAV", 7)
+
     statements = [
         tag(
             "Stmt",
             tag("Id", iban[-4:]),
             nested("Acct/Id/IBAN", iban),
-            tag("Bal", nested("Tp/CdOrPrtry/Cd", "OPBD"), tag("Amt", "100.00", Ccy="EUR")),
+            balances(entries),
             *(camt_entry(entry, version, chance) + "\n" for entry in entries),
         )
         for iban, entries in accounts.items()
@@ -178,7 +191,7 @@ class Joins(FileCase):
 
     def run_example(self, name, **variables):
         text = (EXAMPLES / name / f"{name}.bundle.yaml").read_text()
-        self.assertLess(text.count("\n"), 60)
+        self.assertLess(text.count("\n"), 80 if name == "bank-statement" else 60)
         return self.thalweg.run_bundle(text, **variables)["outputs"]
 
     def test_a_bank_statement_is_matched(self):
@@ -228,8 +241,22 @@ class Joins(FileCase):
             # The next statement finds these closed.
             invoices = {number: amount for number, amount in invoices.items() if number not in paid}
 
-        self.run_example("bank-statement", file=self.put("statement.xml", camt({"DE02": []}, "08", chance)), recipient="idle@example.com")
+        page = camt({"DE02": []}, "08", chance, codes=("ITBD", "ITBD"))
+        self.run_example("bank-statement", file=self.put("statement.xml", page), recipient="idle@example.com")
         self.assertEqual([smtp.message(mail)["Subject"] for mail in smtp.mails("idle")], ["Bank statement: 0 credits"])
+
+    def test_a_bank_statement_must_lead_to_its_closing_balance(self):
+        chance, text = random.Random(SEED), (EXAMPLES / "bank-statement/bank-statement.bundle.yaml").read_text()
+        credit = [Entry([Payment(Decimal(5), None, "Novak")], "CRDT", "BOOK", True)]
+        for statement, problem in (
+            (camt({"DE02": credit}, "08", chance, error=CENT), "UNBALANCED.*DE02.*-94.99"),
+            (camt({"DE02": []}, "02", chance, error=5), "UNBALANCED.*DE02.*-95"),
+            (camt({"DE02": credit}, "02", chance, error=-10, codes=("ITBD", "ITBD")), "UNBALANCED.*DE02.*-105"),
+            (camt({"DE02": credit}, "08", chance, codes=("OPBD", "FWAV")), "a balance is missing"),
+        ):
+            file = self.put("statement.xml", statement)
+            run = self.thalweg.run_bundle(text, check=False, file=file, recipient="wrong@example.com")
+            self.assertRegex(json.dumps(run["incidents"]), problem)
 
     def test_changed_prices_reach_the_shop(self):
         chance = random.Random(SEED)

@@ -1,7 +1,27 @@
 name: bank-statement
-description: Matches the credits of a CAMT.053 statement, version 02 or 08, to open invoices, and mails a summary.
+description: Checks the balances of a CAMT.053 statement, version 02 or 08, matches its credits to open invoices, and mails a summary.
 inputs: {file: string, recipient: string}
 steps:
+  - id: unbalanced
+    transform:
+      from: {file: =file, format: xml, element: Stmt}
+      split: Ntry
+      schema:
+        account: {path: ../Acct/Id/IBAN, required: true}
+        balances: {path: ../Bal, type: list}
+        amount: {path: Amt, type: number, decimal: ".", default: 0}
+        direction: {path: CdtDbtInd, default: null}
+        status: {path: [Sts/Cd, Sts], default: null}
+      map: >                                  # ITBD is the balance between two pages
+        {signed: function(b) (if assert(b, b != null, "a balance is missing").CdtDbtInd = "DBIT" then -1 else 1)
+           * number(replace(b.Amt._text, "[.]$", "")),
+         row: {account: account,
+           opening: signed(balances[item.Tp.CdOrPrtry.Cd in ("OPBD", "PRCD", "ITBD")][1]),
+           closing: signed(balances[item.Tp.CdOrPrtry.Cd in ("CLBD", "ITBD")][-1]),
+           change: if status != "BOOK" then 0 else if direction = "DBIT" then -amount else amount}}.row
+      group: {by: [account, opening, closing], sum: {change: change}, where: opening + change != closing}
+  - if: count(unbalanced.rows) > 0
+    fail: {code: UNBALANCED, message: "The entries do not lead to the closing balance: ${{ to json(unbalanced.rows) }}"}
   - {id: content, file: {action: hash, path: =file}}     # banks reuse names, and send a file twice
   - id: booked
     accept: ["missing-field:NtryDtls/TxDtls"] # some banks send no details

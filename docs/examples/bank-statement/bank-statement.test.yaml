@@ -2,6 +2,7 @@ name: the summary has a line for each outcome
 process: bank-statement
 start: {file: statement.xml, recipient: accounts@example.com}
 jobs:
+  unbalanced: {result: {rows: []}}
   content: {result: {hash: 9f86d081}}
   booked: {result: {read: 4, written: 3, skipped: 0, unmatched: 1}}
   totals:
