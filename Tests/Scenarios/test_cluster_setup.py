@@ -472,7 +472,7 @@ class SetupTests(unittest.TestCase):
         left += [*node.home.glob("data.keys.old-*/secrets.key"), node.home / "data.recovery-kit"]
         self.assertEqual([path.exists() for path in left], [True] * 4)
         node.start("--runner", "--runner-allow-command", "/bin/sh").wait_until_ready()
-        script = f"cat {' '.join(map(str, left))} 2>/dev/null; echo nothing"
+        script = f"cat {' '.join(map(str, left))} 2>/dev/null || echo nothing"
         bundle = {"name": "pry", "steps": [{"id": "read", "shell": script}], "outputs": {"text": "=read.output"}}
         (node.home / "pry.bundle.yaml").write_text(json.dumps(bundle))
         result = json.loads(node.cli("bundle", "run", "pry.bundle.yaml", "--json"))
