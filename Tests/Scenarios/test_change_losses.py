@@ -4,7 +4,7 @@ import json
 import unittest
 
 from change_models import Instance, boundary, compensation, definitions, findings, flow, process, scope
-from harness import start_thalweg
+from harness import LONG, start_thalweg
 
 UNDO = '<endEvent id="end"><compensateEventDefinition/></endEvent>'
 
@@ -67,8 +67,8 @@ class Losses(unittest.TestCase):
             "batch": lambda name, key, target: ["migrate", "--process", name, "--to", target, "--map", "wait", "--yes"],
         }
         for number, (finding, models) in enumerate(LOSSES.items()):
-            # The ways share the check, so all but the first finding take turns with them.
-            for way in list(ways) if number == 0 else [list(ways)[number - 1]]:
+            # The ways share the check, so in the short run the findings take turns with them.
+            for way in list(ways) if LONG and number == 0 else [list(ways)[number - 1]]:
                 with self.subTest(finding=finding, way=way):
                     instance, target = self.prepare(f"{way}{number}", *models)
                     command = ways[way](f"{way}{number}", instance.key, target)

@@ -3,7 +3,7 @@
 import json
 
 from change_models import Instance, boundary, flow, scope, task, timer
-from harness import wait_for
+from harness import LONG, long, wait_for
 from projects import Case, Folder, call, decisions, message, model, user_task
 
 PAID = '<intermediateCatchEvent id="paid"><messageEventDefinition messageRef="m_paid"/></intermediateCatchEvent>'
@@ -109,7 +109,7 @@ class Rehearsals(Case):
             (purchase().replace("=key", "=amount + 1"), (0, 4, 0), [(4, "WAITS", "paid", None)]),
             (purchase("amount > 100", "xor2 paid rate book log end", '<task id="log"/>'), (0, 4, 0), [(4, "ADDED_STEP", "log", None)]),
         ]  # fmt: skip
-        for text, counts, groups in cases:
+        for text, counts, groups in cases if LONG else cases[:2]:
             with self.subTest(groups):
                 self.assertEqual(self.rehearse({"purchase.bpmn": text}), (counts, groups))
 
@@ -137,6 +137,7 @@ class Rehearsals(Case):
         changed = {"approval.form": approval({"type": "textfield", "key": "unit", "validate": {"required": True}})}
         self.assertEqual(self.rehearse(changed), ((2, 0, 2), [(2, "NEW_FIELD", "approve", "unit")]))
 
+    @long
     def test_longer_timers(self):
         self.assertEqual(self.rehearse({"waiting.bpmn": waiting(pause="P1D")}), ((1, 0, 0), []))
         later = ((0, 0, 1), [(1, "LATER_TIMER", "late", None)])
@@ -149,6 +150,7 @@ class Rehearsals(Case):
         self.assertEqual(self.rehearse(changed), ((0, 0, 1), [(1, "NEW_STEP", "b", None)]))
         self.assertFalse(target.exists())
 
+    @long
     def test_versions_that_are_named_by_number_or_tag(self):
         for number in (1, 2):
             tag = f'<extensionElements><zeebe:versionTag value="v{number}"/></extensionElements>'
