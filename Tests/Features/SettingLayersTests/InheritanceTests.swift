@@ -51,5 +51,10 @@ struct InheritanceTests {
             NodeReport.differences(among: [1: report(first), 2: report(second)]).keys.sorted().joined(separator: " ")
         }
         #expect(found == cases.map(\.differences))
+
+        var joining = report("")
+        joining.withdrawClaims()
+        let reports: [UInt64: NodeReport] = [1: report("base-path=/f"), 2: report("base-path=/g"), 3: joining]
+        #expect(NodeReport.differences(among: reports) == ["base-path": "node 1 has /f, node 2 has /g"])
     }
 }

@@ -54,6 +54,9 @@ package struct NodeReport: Codable, Equatable, Sendable {
         claims.append(Claim(name: name, scope: scope, value: value ?? "none"))
     }
 
+    /// Leaves the node out of comparisons.
+    package mutating func withdrawClaims() { claims = [] }
+
     /// Adds the options that a node needs to stand in for another, and that no setting keeps equal.
     ///
     /// - Parameter values: those of the next start, so that a setting that waits for a restart is no difference.

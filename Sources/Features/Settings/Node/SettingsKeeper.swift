@@ -59,6 +59,8 @@ final class SettingsKeeper: Sendable {
     func answer(_ question: SettingsQuestion) async -> SettingsQuestion.Answer {
         let isCurrent = question.isFresh ? await catchUp() : false
         var answer = SettingsQuestion.Answer(report: local.report, isBehind: question.isFresh && !isCurrent)
+        // A joining node has only defaults until it has got the settings, and serves nobody with them.
+        if state.withLock({ $0.task == nil }) { answer.report.withdrawClaims() }
         if question.wantsSettings, !local.awaitsCopy {
             answer.settings = isCurrent ? committed.latest : local.layers.stored
             answer.keepsLevel = node.groups.cluster.view.withLock { $0.keepsLevel }
