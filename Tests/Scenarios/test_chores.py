@@ -2,7 +2,9 @@
 
 import json
 import os
+import select
 import shutil
+import threading
 import unittest
 
 from harness import LONG, PROJECT, binary_under_test, free_port, long, past_release, wait_for
@@ -53,6 +55,32 @@ class Restarts(unittest.TestCase):
         site.cli("cluster", "restart", "--accept-pause")
         self.assertEqual(site.log().count("listening on"), 2)
         self.assertEqual(site.api.call("GET", f"{OWN}/cluster/hold")["cause"], "TRIAL")
+
+    @long
+    def test_a_slow_trial_of_the_start_only_delays_a_restart(self):
+        site = Servers(self.addCleanup)
+        site.write_channel(type="syslog", match=["test"])
+        site.serve(1, "--alarms", "alarms.json")
+        file = site.root / "alarms.json"
+        real = file.rename(site.root / "real")
+        os.mkfifo(file)
+
+        def answer_slowly():
+            """Each trial waits 11 s for the file, until one is given up."""
+            while True:
+                with open(file, "wb", buffering=0) as pipe:
+                    reader = select.poll()
+                    reader.register(pipe, select.POLLERR)
+                    if reader.poll(11_000):
+                        return real.rename(file)
+                    pipe.write(real.read_bytes())
+                    file.unlink()
+                    os.mkfifo(file)
+
+        threading.Thread(target=answer_slowly, daemon=True).start()
+        site.cli("cluster", "restart", "--accept-pause")
+        self.assertFalse(real.exists())
+        self.assertEqual(site.log().count("listening on"), 2)
 
     @long
     def test_a_restart_pages_nobody_and_does_without_a_standby_node(self):

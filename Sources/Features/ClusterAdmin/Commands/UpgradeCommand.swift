@@ -94,6 +94,6 @@ struct UpgradeCheckCommand: ParsableCommand {
             let command = Files.text("/proc/\(getppid())/cmdline")?.dropLast()
         else { return }
         let words = command.split(separator: "\0", omittingEmptySubsequences: false).map(String.init)
-        try StartTrial.run(OwnProgram.current.path, as: words)
+        try StartTrial.run(OwnProgram.current.path, as: words, seconds: StartTrial.patientSeconds)
     }
 }

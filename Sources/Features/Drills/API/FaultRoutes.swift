@@ -88,7 +88,7 @@ enum FaultRoutes {
             }
             if fault != .silence {
                 do {
-                    try await offload { try StartTrial.run("/proc/self/exe") }
+                    try await offload { try StartTrial.run("/proc/self/exe", seconds: StartTrial.briefSeconds) }
                 } catch {
                     throw refusal("Node \(wanted): \(error)")
                 }

@@ -150,8 +150,12 @@ final class RestartAgent: NodeService {
             }
             // Again at its turn, which may come much later. The check of an installed program includes this.
             if question.restarts || question.checks && !report.isReplaced {
-                try await onOwnThread { try StartTrial.run(program.path) }
+                let seconds = question.restarts ? StartTrial.briefSeconds : StartTrial.patientSeconds
+                try await onOwnThread { try StartTrial.run(program.path, seconds: seconds) }
             }
+        } catch let timeout as StartTrial.Timeout where question.restarts {
+            // The next step tries again.
+            report.trouble = "\(timeout)"
         } catch {
             report.objection = "\(error)"
         }
