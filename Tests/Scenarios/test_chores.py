@@ -44,11 +44,13 @@ class Restarts(unittest.TestCase):
         site.run("restore", "--from", "backups", "--data", "node1", "--trial")
         site.write_channel(type="syslog", match=["test"])
         site.serve(1, "--alarms", "alarms.json")
+        site.cli("settings", "set", "history-retention", "400d")
 
         for name in ("alarms.json", "secrets.key") if LONG else ("alarms.json",):
             (site.root / name).rename(site.root / "away")
             refusal = site.cli("cluster", "restart", "--accept-pause", check=False).stderr
             self.assertRegex(refusal, f"Node 1: it could not start again: .*{name}")
+            self.assertNotIn("--ignore-settings", refusal)
             (site.root / "away").rename(site.root / name)
         self.assertEqual(site.log().count("listening on"), 1)
 

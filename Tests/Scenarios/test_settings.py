@@ -151,6 +151,7 @@ class SingleServer(unittest.TestCase):
             ("second", {"set": {"url": receiver.url}}, 400, "give the password again"),
             ("second", {"set": {"name": "first"}}, 400, "renamed"),
             ("second", {"set": {"match": ["runs-failed"]}}, 400, "Did you mean 'run-failed'?"),
+            ("second", {"set": {"match": ["*-failed"]}}, 400, "'*' only at the end"),
             ("second", {"set": {"colour": "red"}}, 400, "unknown"),
             ("second", {"set": {}, "remove": True}, 400, "either"),
             ("second", {"set": hook, "site": "east"}, 409, "of its own"),

@@ -33,7 +33,10 @@ package enum StartTrial {
         }
         // Release 0.5.0, to which a cluster may be going back, cannot tell.
         guard !result.isSuccess, !result.errors.contains("Unknown option '\(flag)'") else { return }
-        let lines = result.errors.split(separator: "\n").prefix { !$0.hasPrefix("Usage:") }
+        // What follows the reason is advice for 'serve', which the command that asks cannot take.
+        let lines = result.errors.split(separator: "\n").prefix {
+            !$0.hasPrefix("Usage:") && !$0.hasPrefix("These options come from")
+        }
         let reason = lines.joined(separator: " ").trimmingPrefix("Error: ").prefix(1_000)
         throw SystemFailure("it could not start again: \(reason.isEmpty ? "\(result.ending)" : String(reason))")
     }

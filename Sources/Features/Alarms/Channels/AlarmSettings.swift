@@ -102,9 +102,8 @@ package struct AlarmSettings: Sendable {
             let severity = try object.take("minimumSeverity", "info, warning or critical") { value in
                 Severity.allCases.first { $0.name == value.stringValue }
             }
-            let patterns = try object.take("match", "a list of alarm ids, kinds or sources") {
-                $0.lines(where: Finding.isPattern)
-            }
+            let form = "a list of one or more alarm ids, kinds or sources, with '*' only at the end of each"
+            let patterns = try object.take("match", form) { $0.lines(where: Finding.isPattern) }
             route.minimumSeverity = severity ?? route.minimumSeverity
             route.patterns = patterns ?? route.patterns
         }
