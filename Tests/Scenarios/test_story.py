@@ -102,7 +102,8 @@ class Story(unittest.TestCase):
         self.assertEqual(self.admin.call("GET", f"{path}?after={page['cursor']}")["items"], [])
         self.assertEqual(self.auditors["south"].send("GET", path)[0], 404)
         self.assertEqual(json.loads(self.thalweg.cli("story", self.key, "--json").stdout)["items"], page["items"])
-        self.assertRegex(self.thalweg.cli("story", self.key).stdout, r"\dZ +ben +task.completed +approve\n")
+        text = self.thalweg.cli("story", self.key, "--tenant", "north").stdout
+        self.assertRegex(text, r"\dZ +ben +task.completed +approve\n")
 
     def test_a_tenants_auditor_sees_all_that_touches_it_and_nothing_else(self):
         keys = {tenant: self.start(self.admin, tenant, "next").key for tenant in self.auditors}

@@ -43,7 +43,7 @@ package struct StoryCommand: AsyncParsableCommand {
         while true {
             let path = "/process-instances/\(key.text)/story" + query
             let page = try await session.connection.send(
-                session.request(.get, path: path, nil, about: "process instance \(key)")
+                APIRequest(method: .get, root: APIRequest.ownRoot, path: path, subject: "process instance \(key)")
             )
             items += page.member("items")?.arrayValue ?? []
             gaps.formUnion(page.member("gaps")?.arrayValue?.compactMap(\.stringValue) ?? [])
