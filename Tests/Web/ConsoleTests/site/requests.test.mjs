@@ -224,6 +224,28 @@ test('what was said of one version cannot be carried out when another is chosen'
     open();
 });
 
+test('a migration is checked for losses once the cluster can, and accepts those that are named', async () => {
+    const model = '<definitions xmlns="http://www.omg.org/spec/BPMN/20100524/MODEL"><process id="p" /></definitions>';
+    answer(path => {
+        if (path.endsWith('/search')) return [200, { items: [{ processDefinitionKey: '2', version: 2 }] }];
+        return path.endsWith('/xml') ? [200, model] : [409, { detail: 'COMP_UNMAPPED(book)' }];
+    });
+    const ask = async featureLevel => {
+        const console = Object.assign(silentConsole(), { about: { featureLevel, clusterId: 'c1' } });
+        const instance = { processInstanceKey: '9', processDefinitionId: 'p', processDefinitionKey: '1' };
+        await askToMigrate(console, instance, { elements: new Map([['p', { children: [] }]]) });
+        const find = node => (node.tag === 'input' ? node : node.children?.map(find).find(Boolean));
+        return { values: console.question.values, input: find(console.question.view(console)) };
+    };
+
+    const earlier = await ask(5);
+    assert.deepEqual([earlier.values.change.body.accept, earlier.input], [undefined, undefined]);
+    const { values, input } = await ask(6);
+    assert.deepEqual(values.change.body.accept, []);
+    await input.props.onchange({ target: { value: 'COMP_UNMAPPED(book), ORDER' } });
+    assert.deepEqual(values.change.body.accept, ['COMP_UNMAPPED(book)', 'ORDER']);
+});
+
 test('the fleet leaves the next page alone when it is left as soon as it has loaded', async () => {
     const paths = answer(() => [200, {}]);
     const console = { local: {} };

@@ -5,8 +5,9 @@ import { isFlowNode } from '../diagram/model.mjs';
 import { h } from '../element.mjs';
 import { modelOf } from '../models.mjs';
 import { problemText } from '../notices.mjs';
-import { choice, dialog } from '../parts.mjs';
+import { choice, dialog, field } from '../parts.mjs';
 import { t } from '../text.mjs';
+import { acceptedIn } from './comparison.mjs';
 
 /** What the engine says that a change comes to, in the names of the model. */
 function forecastText({ activated, terminated, migrated, incidents, endsProcessInstance, warnings = [] }, model) {
@@ -98,7 +99,9 @@ export function commonElements(source, target, processID) {
 /** Has an instance go on by another version of its process. */
 export async function askToMigrate(console, instance, model) {
     const { processDefinitionId: id, processDefinitionKey: current, tenantId } = instance;
-    const values = { versions: [] };
+    const values = { versions: [], accept: [] };
+    // The server checks a plan that has `accept`, and refuses one until the cluster's upgrade is finished.
+    const isChecked = console.about?.featureLevel >= 6;
     const choose = async key => {
         // What was said of another version holds no more.
         Object.assign(values, { target: key, change: undefined, forecast: undefined });
@@ -109,19 +112,26 @@ export async function askToMigrate(console, instance, model) {
             if (values.target !== key) return;
             const mappingInstructions = target ? commonElements(model, target, id) : [];
             const body = { targetProcessDefinitionKey: key, mappingInstructions };
+            if (isChecked) body.accept = values.accept;
             await rehearse(console, question, { path: pathOf(instance, 'migration'), body });
         } catch (error) {
             if (values.target === key) question.problem = problemText(error);
             console.draw();
         }
     };
-    const choices = () =>
+    const onchange = event => {
+        values.accept = acceptedIn(event.target.value) ?? [];
+        return values.target && choose(values.target);
+    };
+    const choices = () => [
         choice(
             t('change.version'),
             values.target,
             values.versions.map(item => [item.processDefinitionKey, `v${item.version}`]),
             choose,
-        );
+        ),
+        isChecked && field(t('edit.accept'), h('input', { autocomplete: 'off', onchange }), t('edit.accept-hint')),
+    ];
     console.ask(changeDialog({ title: t('change.migrate'), confirm: t('change.confirm'), model, choices }), values);
     const { question } = console;
     try {
