@@ -3,8 +3,8 @@
 import json
 import unittest
 
-from change_models import Instance, boundary, compensation, definitions, findings, flow, process, scope
-from harness import LONG, start_thalweg
+from change_models import Instance, boundary, compensation, definitions, findings, flow, process, scope, timer
+from harness import LONG, start_thalweg, wait_for
 
 UNDO = '<endEvent id="end"><compensateEventDefinition/></endEvent>'
 
@@ -64,7 +64,7 @@ class Losses(unittest.TestCase):
             "change": lambda name, key, target: ["change", key, "--to", target, "--reason", "test"],
             "rule": lambda name, key, target: ["migrate", "--process", name, "--rule", f'IF (true) THEN MIGRATE TO "{name}"'],
             "map": lambda name, key, target: ["migrate", key, "--to", target, "--map", "wait"],
-            "batch": lambda name, key, target: ["migrate", "--process", name, "--to", target, "--map", "wait", "--yes"],
+            "batch": lambda name, key, target: ["migrate", "--process", name, "--to", target, "--yes"],
         }
         for number, (finding, models) in enumerate(LOSSES.items()):
             # The ways share the check, so in the short run the findings take turns with them.
@@ -104,6 +104,29 @@ class Losses(unittest.TestCase):
         steps = [(f"start wait check approve pay {end}", approval("approve")) for end in ["end", "end2"]]
         instance, target = self.prepare("jump", *steps)
         self.assertIn("ORDER(approve)", self.said("migrate", instance.key, "--to", target, "--map", "wait:pay"))
+
+    def test_a_migration_needs_no_map_and_restarts_only_a_timer_that_has_changed(self):
+        def model(changed):
+            start = f'<startEvent id="start2" isInterrupting="false">{timer("PT0.001S")}</startEvent>'
+            reminder = f'<subProcess id="reminder" triggeredByEvent="true">{start}</subProcess>'
+            timers = boundary("same", "wait", timer("P1D")), boundary("changed", "wait", timer(changed))
+            return "start wait end, same end2, changed end3", reminder, *timers
+
+        def reminders():
+            return instance.search("/v2/element-instances", elementId="reminder")
+
+        def timers():
+            return {row["elementId"]: row for row in instance.search("/thalweg/v1/timers")}
+
+        instance, target = self.prepare("timers", model("P2D"), model("P3D"))
+        wait_for("the reminder", reminders)
+        before = timers()
+        self.site.cli("migrate", instance.key, "--to", target)
+        after = timers()
+        self.assertEqual(instance.row()["processDefinitionKey"], target)
+        self.assertEqual((sorted(after), len(reminders())), (["changed", "same"], 1))
+        self.assertEqual(after["same"]["dueAt"], before["same"]["dueAt"])
+        self.assertGreater(after["changed"]["dueAt"], before["changed"]["dueAt"])
 
     def test_an_approval_that_the_instance_would_not_have_needed_is_no_loss(self):
         instance, target = self.prepare("small", *LOSSES["PAST_INSERT(approve)"], price=5)

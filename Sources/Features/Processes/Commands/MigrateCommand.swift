@@ -10,8 +10,8 @@ struct MigrateCommand: AsyncParsableCommand {
             An instance that would lose a compensation, an exclusion or a message, skip an approval or lack a variable \
             is left alone, unless you --accept that.
 
-            With --to, --map names an element by its id, or by both ids if it has a new one. Mapped events keep their \
-            subscriptions and the remaining time of their timers; unmapped events start afresh. Each instance is \
+            With --to, elements correspond by their ids, and --map names both ids of one that has a new one. Events \
+            keep their subscriptions and timers, but a changed one starts afresh unless you map it. Each instance is \
             migrated completely or not at all. With --process or --state, all matching active instances are migrated \
             after you confirm their number. --dry-run previews the result and changes nothing.
 
@@ -21,9 +21,9 @@ struct MigrateCommand: AsyncParsableCommand {
             resumes and cancels the operation.
 
             Examples:
-              thalweg migrate 2251799813685252 --to 2251799813685270 --map charge-card
+              thalweg migrate 2251799813685252 --to 2251799813685270
               thalweg migrate 2251799813685252 --to 2251799813685270 --map charge-card:pay --map too-late:overdue
-              thalweg migrate --process order --to 2251799813685270 --map charge-card --dry-run
+              thalweg migrate --process order --to 2251799813685270 --dry-run
               thalweg migrate --process party --rule 'IF (guests > 100) THEN MIGRATE TO "big_party"' --canary 5
             """
     )
@@ -64,9 +64,7 @@ struct MigrateCommand: AsyncParsableCommand {
             return
         }
         guard !self.byRule.isUsed else { throw ValidationError("The options of a migration by rule need --rule.") }
-        guard self.definition != nil, !self.mappings.isEmpty else {
-            throw ValidationError("Pass --to and at least one --map, or else --process and --rule.")
-        }
+        guard self.definition != nil else { throw ValidationError("Pass --to, or else --process and --rule.") }
         try self.many.check(self.keys, needsActive: true)
     }
 

@@ -201,7 +201,7 @@ struct ModelChanges: EnginePart, EmitsEvents, QueuesSteps, UsesTransaction, Uses
         for event in plan.source.awaitedEvents(of: index, as: record.kind) {
             guard let place = plan.counterpart(ofElement: event) else { continue }
             let (old, new) = (plan.source.model.elements[event], plan.target.model.elements[place])
-            guard old.event != new.event || old.message != new.message else { continue }
+            guard !old.awaitsTheSame(as: new) else { continue }
             if record.interruptedBy != nil, new.kind == .startEvent { continue }
             let chain = try scopeChain(active.record)
             if case .timer(let before)? = old.event, case .timer(let timer)? = new.event, before.kind == .duration,
@@ -230,4 +230,8 @@ struct ModelChanges: EnginePart, EmitsEvents, QueuesSteps, UsesTransaction, Uses
             try emit(TimerScheduled(record))
         }
     }
+}
+
+extension Element {
+    func awaitsTheSame(as other: Element) -> Bool { event == other.event && message == other.message }
 }

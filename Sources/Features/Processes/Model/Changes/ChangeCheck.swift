@@ -212,8 +212,10 @@ extension CheckedChange {
         for event in source.awaitedEvents(of: index, as: record.kind) where event != index {
             guard let found = plan.elements[event] else { continue }
             let (old, new) = (source.model.elements[event], target.model.elements[found])
-            let isUnmapped = options.manner == .map && !options.mappings.contains { $0.sourceID == old.id }
-            guard isUnmapped || !awaited.contains(found) || MigrationPlan.difference(old, new) != nil else { continue }
+            let isRenewed =
+                options.manner == .map && !old.awaitsTheSame(as: new)
+                && !options.mappings.contains { $0.sourceID == old.id }
+            guard isRenewed || !awaited.contains(found) || MigrationPlan.difference(old, new) != nil else { continue }
             if elements.instances(of: old.id).isEmpty { plan.elements[event] = nil }
         }
         guard let scope, !scope.elementID.hasSameBytes(as: element.id) else { return }

@@ -28,6 +28,7 @@ extension ChangeChecks {
                 else { continue }
                 if record.hasHandler { undoable.append(id) }
                 var problem = "the new model has no handler to compensate it"
+                if place == nil, change.options.manner != .retry { problem += ". If it has a new id, map it to that" }
                 if let place, plan.keepsUndoing(record, at: index) {
                     guard change.isOutOfReach(place, around: around) else { continue }
                     problem = "the event that compensates it in the new model would not find it in its sub-process"

@@ -7,7 +7,7 @@ package struct ChangeOptions: Hashable, Sendable {
     enum Manner {
         /// By the model alone, ad hoc or by rule.
         case model
-        /// By a map of the active elements. Mapped events go on waiting as they do, and others start afresh.
+        /// By a map of the active elements. A changed event starts afresh, unless it is mapped.
         case map
         /// By a retry, which starts the failed steps afresh.
         case retry

@@ -47,7 +47,7 @@ extension InstanceAuthorization {
         throw Rejection(
             .forbidden,
             "DENIED: '\(access.subject)' has started or approved this request, and needs the permission "
-                + "\(Permission.modifyInstance) to migrate it. Ask somebody else"
+                + "\(Permission.modifyInstance) to migrate or change it. Ask somebody else"
         )
     }
 }
