@@ -57,7 +57,6 @@ class Shares(unittest.TestCase):
     @needs_root
     def test_a_node_starts_and_serves_while_its_share_hangs(self):
         self.hang()
-        self.site.options[self.site.options.index("--backup-dir") + 1] = "share/backup-dir"
 
         self.serve()
 
