@@ -188,19 +188,21 @@ class EmptyMountPointTests(unittest.TestCase):
         site, clone = Machines(self.addCleanup).serve(), Machines(self.addCleanup)
         backup = site.back_up()
         site.take_images()
+        # The original goes on under another path, so that only the clone finds the mount point empty.
+        site.unmount()
+        site.location, clone.location = "share", site.root / "backups"
         site.serve().add(2)
         site.archived()
         shutil.copytree(site.root / "image1", clone.root / "node1")
-        clone.holdings = site.imaged
         clone.serve().expect_alarms("backups-gone:node-1")
 
-        (clone.root / "backups").rmdir()
-        (clone.root / "backups").symlink_to(site.root / "backups")
+        clone.location.rmdir()
+        clone.location.symlink_to("share")
 
         wait_for("the backups", lambda: clone.status()["items"])
         wait_for("the hold", lambda: clone.api.call("GET", "/thalweg/v1/cluster/hold")["cause"] == "ORIGINAL_RUNS")
         self.assertEqual(clone.status()["otherHistories"], [])
-        self.assertEqual([path.name for path in site.root.glob("backups/*-node1")], [Path(backup).name])
+        self.assertEqual([path.name for path in site.root.glob("share/*-node1")], [Path(backup).name])
 
     @long
     def test_a_server_does_not_begin_anew_where_its_data_was(self):
