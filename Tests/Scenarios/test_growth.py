@@ -60,6 +60,9 @@ class GrowthTests(unittest.TestCase):
         for name, value in (("survive-failures", 3), ("add-groups-after", "1s")):
             self.assertIn(f"--{name} must be", first.run("settings", "set", name, value).stderr)
         self.assertNotIn("restart", first.cli("settings", "set", "add-groups", "false"))
+        said = first.run("settings", "set", "survive-failures", 2)
+        self.assertIn("only once it has five nodes", said.stdout + said.stderr)
+        first.cli("settings", "set", "survive-failures", 1)
 
         first.cli("cluster", "remove", voters[2])
         nodes[voters[2] - 1].kill()

@@ -113,6 +113,7 @@ struct SettingsChange {
     /// Of what is set or unset.
     var names: [String] { entries.map(\.name) + removed }
     var turnsOnTenants: Bool { entries.contains { $0.name == "multi-tenancy" && $0.values == ["true"] } }
+    var asksForFiveVoters: Bool { entries.contains { $0.name == "survive-failures" && $0.values == ["2"] } }
 
     /// The next version of the settings.
     func applied(to current: StoredSettings) throws -> StoredSettings {

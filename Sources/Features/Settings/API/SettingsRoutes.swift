@@ -114,6 +114,9 @@ enum SettingsRoutes {
         try refuse(change, for: answers)
         var notes = Notes(warnings: merged(answers, \.warnings), deletions: merged(answers, \.deletions))
         if change.turnsOnTenants { notes.warnings += try await call.prepareTenants(isTrial: isTrial) }
+        if change.asksForFiveVoters, keeper.node.members.count < 5 {
+            notes.warnings.append("the cluster survives two failures only once it has five nodes; add machines")
+        }
         guard !isTrial else { return notes }
         try await save(next, call)
         keeper.node.logger.notice("changed the cluster's settings", metadata: ["change": "\(change.description)"])
