@@ -61,9 +61,9 @@ class Restarts(unittest.TestCase):
     @long
     def test_a_slow_trial_of_the_start_only_delays_a_restart(self):
         site = Servers(self.addCleanup)
-        site.write_channel(type="syslog", match=["test"])
-        site.serve(1, "--alarms", "alarms.json")
-        file = site.root / "alarms.json"
+        site.run("certs", "create-ca", "--out", "hooks")
+        site.serve(1, "--webhook-ca-file", "hooks/ca.pem")
+        file = site.root / "hooks/ca.pem"
         real = file.rename(site.root / "real")
         os.mkfifo(file)
 
