@@ -87,10 +87,12 @@ class Pruning(PruningCase):
         self.assertEqual((listeners(), self.differs(project, "--prune")), ([["new"]] * 8, 0))
         status, problem = self.api.send("POST", "/v2/process-instances", {"processDefinitionId": "old"})
         self.assertEqual((status, "is retired" in problem["detail"]), (404, True))
+        self.assertRegex(self.thalweg.cli("processes", "show", "old").stdout, r"(?m)^ *1 .* retired ")
         startable = {item["processDefinitionId"] for item in self.api.search(f"{OWN}/inbox/processes")}
         self.assertEqual(startable & {"old", "new"}, {"new"})
         self.assertEqual(project.commit(order("old")), ["keep process new", "update resource order.bpmn"])
         self.assertEqual(listeners(), [["old"]] * 8)
+        self.assertRegex(self.thalweg.cli("processes", "show", "old").stdout, r"(?m)^ *2 .* deployed ")
         project.commit({})
         self.assertEqual(self.api.send("POST", "/inbound/orders", {})[0], 404)
 

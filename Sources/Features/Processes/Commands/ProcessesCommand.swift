@@ -77,6 +77,7 @@ struct ProcessesShowCommand: AsyncParsableCommand {
                     "process \(self.processID) was not found; 'thalweg processes' lists those that are deployed"
                 )
             }
+            let retired = session.isJSON ? [] : try await self.retiredVersions(session)
             var table = Table([
                 .number("VERSION"), .text("TAG"), .key("KEY"), .number("ACTIVE"), .text("STATE"),
                 .text("NAME").dropped(2),
@@ -91,7 +92,8 @@ struct ProcessesShowCommand: AsyncParsableCommand {
                 }
                 table.append([
                     item.digits("version"), item.text("versionTag"), item.text("processDefinitionKey"),
-                    TerminalText.grouped(count), Self.state(of: item), item.text("name"), item.text("resourceName"),
+                    TerminalText.grouped(count), Self.state(of: item, retired: retired), item.text("name"),
+                    item.text("resourceName"),
                 ])
             }
             guard !session.isJSON else { return }
@@ -99,9 +101,23 @@ struct ProcessesShowCommand: AsyncParsableCommand {
         }
     }
 
-    private static func state(of version: JSONValue) -> String {
-        version.text("state") == "DELETED"
-            ? "deleted" : version.digits("version").hasPrefix("-") ? "private" : "deployed"
+    /// Their keys.
+    private func retiredVersions(_ session: Session) async throws -> Set<String> {
+        var search = SearchRequest(
+            collection: "/retired-definitions",
+            subject: "retired processes",
+            root: APIRequest.ownRoot
+        )
+        search.filter["processDefinitionId"] = .string(self.processID)
+        return Set(
+            try await session.connection.items(of: search, limit: nil).items.map { $0.text("processDefinitionKey") }
+        )
+    }
+
+    private static func state(of version: JSONValue, retired: Set<String>) -> String {
+        if version.text("state") == "DELETED" { return "deleted" }
+        if version.digits("version").hasPrefix("-") { return "private" }
+        return retired.contains(version.text("processDefinitionKey")) ? "retired" : "deployed"
     }
 
     private static func activeInstances(of definition: String, _ session: Session) async throws -> Int {
