@@ -105,6 +105,34 @@ class Story(unittest.TestCase):
         text = self.thalweg.cli("story", self.key, "--tenant", "north").stdout
         self.assertRegex(text, r"\dZ +ben +task.completed +approve\n")
 
+    def test_a_message_that_waited_is_told_as_its_senders(self):
+        start = '<startEvent id="start"><messageEventDefinition messageRef="m_opened"/></startEvent>'
+        roots = message("paid") + message("opened", key="")
+        self.admin.deploy({"late.bpmn": model("late", "start approve paid end", start, user_task("approve"), PAID, roots=roots)}, "north")
+        sender = self.user("sender", "developer", "north")
+
+        def publish(name):
+            body = {"name": name, "correlationKey": "b", "timeToLive": 600_000, "variables": {"key": "b"}}
+            sender.call("POST", "/v2/messages/publication", body | {"tenantId": "north"})
+
+        def approve():
+            (task,) = wait_for("the task", lambda: self.admin.search("/v2/user-tasks", processDefinitionId="late", state="CREATED"))
+            self.admin.call("POST", f"/v2/user-tasks/{task['userTaskKey']}/completion", {})
+            return task["processInstanceKey"]
+
+        # The first payment waits for an approval, the second start for the first end, and its payment for a resumption.
+        for name in ("opened", "opened", "paid"):
+            publish(name)
+        keys = [approve(), approve()]
+        self.thalweg.cli("suspend", keys[1])
+        publish("paid")
+        self.thalweg.cli("resume", keys[1])
+        for key in keys:
+            wait_for("the end", lambda key=key: Instance(self.admin, key).row()["state"] == "COMPLETED")
+            lines = self.admin.call("GET", f"/thalweg/v1/process-instances/{key}/story")["items"]
+            told = [line["actor"] for line in lines if line["action"] in ("instance.created", "message.correlated")]
+            self.assertEqual(told, ["sender"] * 3)
+
     def test_a_tenants_auditor_sees_all_that_touches_it_and_nothing_else(self):
         keys = {tenant: self.start(self.admin, tenant, "next").key for tenant in self.auditors}
         selection = {"filter": {"processInstanceKey": {"$in": list(keys.values())}}}

@@ -25,7 +25,8 @@ extension MessagePublished: StreamedEvent {
 
 extension SubscriptionCorrelated: StreamedEvent {
     package func note(in notes: inout EventNotes, _ transaction: Transaction) throws {
-        if transaction.featureLevel >= 6 { try notes.add(instance: row.processInstanceKey, in: transaction.state) }
+        guard transaction.featureLevel >= 6 else { return }
+        try notes.add(instance: row.processInstanceKey, in: transaction.state, name: sender ?? "")
     }
 
     package func publish(_ note: EventNote, to sink: inout EventSink) {
@@ -35,6 +36,7 @@ extension SubscriptionCorrelated: StreamedEvent {
             data.member("correlationKey", row.correlationKey)
             data.member("elementInstanceKey", key: row.elementInstanceKey)
             data.member("elementId", row.elementID)
+            data.optionalMember("sentBy", note.name.isEmpty ? nil : note.name)
         }
     }
 }

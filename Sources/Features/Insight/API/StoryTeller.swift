@@ -43,12 +43,12 @@ enum StoryTeller {
                 return Told(event: $0, type: String($0.type.trimmingPrefix("thalweg.")), data: data)
             }
             if first.actor.isClient || first.actor.name != nil { lines += unnamedChanges(in: told, root) }
-            lines += told.compactMap(line)
+            lines += told.compactMap { line($0, in: told) }
         }
         return lines
     }
 
-    private static func line(_ told: Told) -> StoryLine? {
+    private static func line(_ told: Told, in request: [Told]) -> StoryLine? {
         var detail = ""
         switch told.type {
         case "instance.created", "instance.migrated":
@@ -70,11 +70,25 @@ enum StoryTeller {
         default: return nil
         }
         var line = told.line(told.type, detail)
-        // Whoever completes a step causes what follows, but has not done it.
-        if ["instance.completed", "task.created", "task.canceled", "incident.created"].contains(told.type) {
-            line.actor = nil
-        }
+        line.actor = author(of: told, in: request)
         return line
+    }
+
+    /// Whoever completes a step or resumes an instance causes what follows, but has not done it, nor sent the
+    /// messages that have waited for that.
+    private static func author(of told: Told, in request: [Told]) -> String? {
+        switch told.type {
+        case "instance.completed", "task.created", "task.canceled", "incident.created", "timer.fired": return nil
+        case "message.correlated": return told.data["sentBy"]?.stringValue
+        case "instance.created":
+            let start = request.first {
+                $0.type == "message.correlated" && $0.event.instanceKey == told.event.instanceKey
+                    && $0["elementInstanceKey"].isEmpty
+            }
+            if let start { return author(of: start, in: request) }
+        default: break
+        }
+        return told.event.actor.name
     }
 
     static func changeDetail(kind: String, summary: String, reason: String) -> String {

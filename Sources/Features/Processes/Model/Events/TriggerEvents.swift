@@ -40,7 +40,11 @@ package struct TimerRemoved: EventKind, FieldCoded {
 package struct SubscriptionCorrelated: InsertsRow {
     package static let number: UInt64 = 460
     package var row: CorrelatedSubscriptionRecord
+    /// Who sent the message. It is not encoded: only the leader needs it, for the event's note.
+    package var sender: String?
     package init(_ row: CorrelatedSubscriptionRecord) { self.row = row }
+    package static func == (left: Self, right: Self) -> Bool { left.row == right.row }
+    package func hash(into hasher: inout Hasher) { hasher.combine(row) }
 }
 
 package struct SubscriptionOpened: InsertsRow {

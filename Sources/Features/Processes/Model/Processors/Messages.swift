@@ -245,21 +245,21 @@ struct Messages: EnginePart, EmitsEvents, QueuesSteps, UsesTransaction, CallsBeh
         if let text = message.failedExpressions {
             try ReportedFailures(text: text).store(ofInstance: instance, in: transaction)
         }
-        try emit(
-            SubscriptionCorrelated(
-                CorrelatedSubscriptionRecord(
-                    key: newKey(),
-                    processInstanceKey: instance,
-                    messageKey: message.firstKey,
-                    messageName: message.name,
-                    correlationKey: message.correlationKey,
-                    correlatedAt: now,
-                    elementID: elementID,
-                    elementInstanceKey: host,
-                    subscriptionKey: subscription
-                )
+        var event = SubscriptionCorrelated(
+            CorrelatedSubscriptionRecord(
+                key: newKey(),
+                processInstanceKey: instance,
+                messageKey: message.firstKey,
+                messageName: message.name,
+                correlationKey: message.correlationKey,
+                correlatedAt: now,
+                elementID: elementID,
+                elementInstanceKey: host,
+                subscriptionKey: subscription
             )
         )
+        event.sender = message.sentBy.name
+        try emit(event)
     }
 
     /// After an instance that a message started has ended, the next buffered message with its key starts another,
