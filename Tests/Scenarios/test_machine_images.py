@@ -94,7 +94,8 @@ class Machines(Site):
         """The instances in the data folder that a command makes, and the backups that it names."""
         node = next(self.numbers) + 100
         report = json.loads(self.run(*command, "--data", f"node{node}", "--json"))
-        found = wait_for("the rescued data", lambda api=self.start_node(node): instances(api))
+        api = self.start_node(node)
+        found = wait_for("the rescued data", lambda: instances(api))
         self.halt(node)
         return found, [history["backup"] for history in report["histories"] or []]
 
@@ -255,7 +256,8 @@ class ImageTests(unittest.TestCase):
         wait_for("the alarm", lambda: "old-copy:node-3" in alarms(*sites.apis.values()))
         sites.kill()
         sites.run("recover", "--from", "node3", "--data", "node4", "--confirm", CLUSTER_ID, "--wait", "1")
-        self.assertEqual(wait_for("the data", lambda api=sites.start_node(4): instances(api)), kept)
+        api = sites.start_node(4)
+        self.assertEqual(wait_for("the data", lambda: instances(api)), kept)
 
 
 if __name__ == "__main__":

@@ -24,7 +24,9 @@ final class DiskWitness: Sendable {
             String(Digest.hexadecimal(Digest.of(Array(parts.joined(separator: "\0").utf8))).prefix(12))
         }
         self.connection = connection
-        (machine, runner) = (word([host]), word(arguments))
+        // A clone may keep its host name.
+        let boot = Files.text("/proc/sys/kernel/random/boot_id") ?? ""
+        (machine, runner) = (word([host, boot]), word(arguments))
     }
 
     private func stamp(after earlier: [DiskStamp] = []) -> DiskStamp {

@@ -21,7 +21,7 @@ package struct DiskStamp: Hashable, Sendable {
     /// In milliseconds.
     private static let keptTime: Int64 = 30 * 86_400_000
 
-    /// Words without hyphens, for the host and for the runner's options.
+    /// Words without hyphens, for the host since its last boot, and for the runner's options.
     private let machine: String
     private let runner: String
     /// In milliseconds since 1970.
