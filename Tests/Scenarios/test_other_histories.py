@@ -70,6 +70,7 @@ class RevertTests(unittest.TestCase):
         site.serve(*lake).add(3)
 
         site.expect_alarms("other-history:node-1", "other-history:lake")
+        self.assertRegex(site.cli("status", check=False).stdout, "(?s)DEGRADED.*work that the cluster lacks")
         wait_for("the announcement", lambda: site.announcements(cursor))
         self.assertEqual((contents(backup), contents(site.root / "lake")), kept)
         self.assertEqual(site.api.call("POST", f"{BACKUPS}/keep-history", {})["abandoned"], [backup, "lake"])

@@ -29,6 +29,7 @@ package struct HealthVerdict: Sendable {
         /// Whether a leader has seen it behind for more than a moment.
         package fileprivate(set) var isLate = false
         fileprivate(set) var hasStorageTrouble = false
+        fileprivate(set) var hasOtherHistory = false
 
         fileprivate init(_ node: NodeID) { self.node = node }
 
@@ -164,6 +165,7 @@ package struct HealthVerdict: Sendable {
             member.note(.behind, in: replica.group, text)
         }
         member.hasStorageTrouble = heartbeat.hasStorageTrouble
+        member.hasOtherHistory = heartbeat.findings.contains { $0.kind == AlarmKind.otherHistory.rawValue }
         if heartbeat.storesNoEntries { member.note(.behind, "stores no entries: its disk is nearly full") }
         if heartbeat.findings.contains(where: { $0.kind == AlarmKind.replicaLag.rawValue }) {
             member.note(.behind, "lacks the content of some objects")

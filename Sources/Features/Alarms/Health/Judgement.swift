@@ -111,6 +111,9 @@ package struct Judgement: Sendable {
         for member in facts.health?.members ?? [] where !absent.contains(where: { $0.node == member.node.rawValue }) {
             let node = member.node.rawValue
             if let reason = member.reason { note(.replication, of: node, reason) }
+            if member.hasOtherHistory {
+                note(.storage, of: node, "node \(node) has found work that the cluster lacks; see: thalweg alarms")
+            }
             guard member.hasStorageTrouble else { continue }
             note(.storage, of: node, "node \(node) has a critical alarm about its storage; see: thalweg alarms")
         }

@@ -26,14 +26,13 @@ package struct OriginalAlarms: Sendable {
     ) {
         (self.registry, self.now) = (registry, now)
         let inherited = registry.alarms.filter { $0.firstSeenAt < restoredAt && $0.clearedAt ?? .max >= restoredAt }
-        // What a cluster reports as it dies is in no backup.
-        let likely: [AlarmKind] = [.quorumLost, .nodeDown]
         var candidates = (remembered.unsubmitted + remembered.notified).filter { alarm in
             alarm.isOpen && !alarm.deliveries.isEmpty && !inherited.contains { $0.name == alarm.name }
-                && (nodes != nil || !likely.contains { $0.rawValue == alarm.finding.kind })
+                && (nodes != nil || !Self.isOfEnd(alarm))
         }
         if let nodes {
             candidates += inherited.filter { !$0.deliveries.isEmpty }
+            // What a cluster reports as it dies is in no backup.
             let sources = [(AlarmKind.quorumLost, "cluster")] + nodes.map { (.nodeDown, $0.source) }
             for (kind, source) in sources where nodes.count > 1 {
                 var alarm = AlarmRecord.blank
@@ -55,6 +54,11 @@ package struct OriginalAlarms: Sendable {
         }
     }
 
+    /// Whether it tells of the original's own end, and so never holds for the copy.
+    private static func isOfEnd(_ alarm: AlarmRecord) -> Bool {
+        [.quorumLost, .nodeDown].contains(AlarmKind(rawValue: alarm.finding.kind))
+    }
+
     package func notices(for route: AlarmRoute) -> [AlarmNotice] {
         let views = alarms.filter {
             $0.deliveries.isEmpty ? route.takes($0.finding) : $0.delivery(to: route.channel) != nil
@@ -68,7 +72,9 @@ package struct OriginalAlarms: Sendable {
 
     /// For `HealthMonitor.submit`, so that the copy sends what still holds under its own name.
     package var toRepeat: [AlarmRecord] {
-        alarms.filter { registry[$0.name]?.isOpen == true && registry[$0.name]?.firstSeenAt == $0.firstSeenAt }.map {
+        alarms.filter {
+            !Self.isOfEnd($0) && registry[$0.name]?.isOpen == true && registry[$0.name]?.firstSeenAt == $0.firstSeenAt
+        }.map {
             var alarm = $0
             alarm.deliveries = $0.deliveries.map { AlarmDelivery(of: alarm, to: $0.channel, at: now) }
             return alarm
