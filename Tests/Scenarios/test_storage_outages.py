@@ -55,6 +55,16 @@ class Shares(unittest.TestCase):
         self.assertFalse(self.folders["--backup-dir"].exists() or self.folders["--drop-folder"].exists())
 
     @needs_root
+    def test_a_read_only_folder_raises_the_alarm(self):
+        for folder in self.folders.values():
+            folder.mkdir()
+        subprocess.run(["mount", "-t", "tmpfs", "-o", "ro", "none", self.folders["--backup-dir"]], check=True)
+        self.addCleanup(subprocess.run, ["umount", "--lazy", self.folders["--backup-dir"]], check=True)
+        self.serve()
+
+        self.assertIn("(--backup-dir) is read-only", wait_for("the alarm", self.alarm))
+
+    @needs_root
     def test_a_node_starts_and_serves_while_its_share_hangs(self):
         self.hang()
 

@@ -19,7 +19,10 @@ package struct SharedFolder: Sendable {
     fileprivate func probe() -> String? {
         // Unlike `stat`, this always asks the share's server.
         var facts = statvfs()
-        guard statvfs("\(path)/.", &facts) != 0 else { return nil }
+        guard statvfs("\(path)/.", &facts) != 0 else {
+            guard !isMadeByNode, facts.f_flag & UInt(ST_RDONLY) != 0 else { return nil }
+            return "is read-only. Under systemd, restart the node if the folder has appeared since its start"
+        }
         guard errno == ENOENT else { return "cannot be used: \(DataFolder.lastError())" }
         return isMadeByNode ? nil : "is missing"
     }

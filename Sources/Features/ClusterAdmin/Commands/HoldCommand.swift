@@ -84,6 +84,7 @@ struct HoldLiftCommand: AsyncParsableCommand {
             lines += unreached.map { "node \($0) did not answer, and follows when it is connected again" }
             for location in (answer["retiredIn"].arrayValue ?? []).compactMap(\.stringValue) {
                 lines.append("cluster \(original ?? "") is retired, and holds itself if it backs up to \(location)")
+                lines.append("if that is this machine's own disk, the old nodes cannot see it; keep them off")
             }
             if answer["isSigned"].boolValue == false {
                 lines.append("this server has no backup key or secrets key, so an original that has one ignores that")
