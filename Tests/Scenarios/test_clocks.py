@@ -148,7 +148,7 @@ class WrongDates(unittest.TestCase):
 
         def blamed():
             status = site.cli("cluster", "status", "--json", "--url", site.apis[3].url, check=False).stdout
-            return re.findall(r"the clock of node (\d)", status)
+            return re.findall(r"the clock of node (\d)", " ".join(json.loads(status).get("findings", [])))
 
         wait_for("node 3 to blame itself alone", lambda: blamed() == ["3"])
         self.assertEqual(state(site.apis[3], key), "COMPLETED")
