@@ -62,7 +62,7 @@ class NextReleaseTests(FixtureCase):
             (api,) = start(site, expected, *backups)
             workload.wait_for_level(api)
             site.environment["THALWEG_TOKEN"] = api.token
-            backup = json.loads(site.run("backup", "--url", api.url, "--json"))["path"]
+            site.run("backup", "--url", api.url)
             site.stop()
             (site.root / "node1/keep-level").touch()
             (api,) = start(site, expected, NEXT, *backups)
@@ -71,7 +71,9 @@ class NextReleaseTests(FixtureCase):
             site.run("cluster", "upgrade", "--finish", "--url", api.url)
             workload.wait_for_level(api)
             site.stop()
-            self.check_the_way_back(site, backup)
+            # The last step has taken a backup of its own.
+            _, backup = sorted(site.root.glob("own/2*"))
+            self.check_the_way_back(site, str(backup))
             before = contents(site)
             for command in (["serve", "--port", "0"], ["upgrade", "check"]):
                 result = attempt(site, *command)
