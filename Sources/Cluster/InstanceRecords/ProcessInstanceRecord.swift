@@ -67,8 +67,8 @@ public struct ProcessInstanceRecord: Hashable, Sendable {
     public var jointRecipient: String?
     /// Its requester. A called instance has that of its caller.
     public var startedBy: Party
-    /// It has the data types that its group had when it gave out this key. Set by a migration, or by a caller that keeps
-    /// older types.
+    /// It has the data types that its group had when it gave out this key. Set by a migration, or by a caller that
+    /// keeps older types.
     public var typesKey: Key?
 
     @inlinable public init(

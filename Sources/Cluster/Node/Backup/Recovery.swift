@@ -132,14 +132,17 @@ package struct Recovery: Sendable {
             // Each group may have lost what followed its own last change.
             let ends = restored.groups.filter { $0.group != .cluster }.map { WallTime(reaching: $0.position.time) }
             try restored.announce(lostFrom: ends.filter { $0 > 0 }.min() ?? restored.time, knownUntil: nil, in: data)
-            // After a takeover, it is the old site that holds itself.
-            if case let old = access.base.folder.identity.clusterID, founder?.clusterID != old {
-                let hold = HoldFile(HoldRecord(recoveredFrom: old, at: NodeClock.wall))
-                try DataFolder.writeDurably(hold.encoded(), to: HoldFile.name, in: data)
-            }
+            try saveHold(replacing: access.base.folder.identity.clusterID)
             try target.finish(restored.groups, as: founder, with: returning, noting: &report)
             return report
         }
+    }
+
+    private func saveHold(replacing clusterID: String) throws {
+        // After a takeover, it is the old site that holds itself.
+        guard founder?.clusterID != clusterID else { return }
+        let hold = HoldFile(HoldRecord(recoveredFrom: clusterID, at: NodeClock.wall))
+        try DataFolder.writeDurably(hold.encoded(), to: HoldFile.name, in: data)
     }
 
     /// Those in the survivor's backups; null if it has taken none, or their location does not respond. Blocks.

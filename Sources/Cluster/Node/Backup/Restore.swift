@@ -108,16 +108,7 @@ package enum Restore {
         let repository = try BackupRepository(path, keys: keys)
         let backup = try repository.choose(until: until, plain: plain)
         let isEncrypted = backup.files.key != nil
-        do {
-            if isEncrypted { _ = try backup.options() }
-        } catch let damage as BackupDamage {
-            throw NodeFailure("\(damage). Delete it to restore without the server's options")
-        }
-        do {
-            if isEncrypted { _ = try backup.origin() }
-        } catch let damage as BackupDamage {
-            throw NodeFailure("\(damage). Delete it to restore this backup without comparing its history with others")
-        }
+        if isEncrypted { try checkOptionalFiles(of: backup) }
         try check(founder, replaces: backup.manifest.clusterID)
         let target = try RestoreTarget(path: data, installation)
         defer { target.discard() }
@@ -166,6 +157,19 @@ package enum Restore {
             noting: &report
         )
         return JSONValue.object(report).serialized()
+    }
+
+    private static func checkOptionalFiles(of backup: BackupFolder) throws {
+        do {
+            _ = try backup.options()
+        } catch let damage as BackupDamage {
+            throw NodeFailure("\(damage). Delete it to restore without the server's options")
+        }
+        do {
+            _ = try backup.origin()
+        } catch let damage as BackupDamage {
+            throw NodeFailure("\(damage). Delete it to restore this backup without comparing its history with others")
+        }
     }
 
     private static func passedOver(in repository: BackupRepository, by restored: RollForward) -> JSONValue {

@@ -65,8 +65,8 @@ package struct OriginalCluster: Sendable {
 }
 
 extension HoldService {
-    /// Where the original's machines are set aside one after the other, the rest of them may well run, so the hold waits
-    /// for them. Only until it first ends, because their addresses may be put to other uses.
+    /// Where the original's machines are set aside one after the other, the rest of them may well run, so the hold
+    /// waits for them. Only until it first ends, because their addresses may be put to other uses.
     func awaitingOldMachines(_ verdict: OriginalWatch.Verdict) async -> OriginalWatch.Verdict {
         guard hold.file.record.cause == .restored, let original = OriginalCluster(of: hold, in: base.folder.path),
             OriginalCluster.isSetAside(original.clusterID, beside: base.folder.path)

@@ -48,7 +48,8 @@ extension ProcessChange {
                     kind: .lostMessages,
                     message:
                         "The process '\(start.processID)' has buffered messages '\(start.name)' that wait for their "
-                        + "turn: \(count). It has no successor for them, so they would start nothing. Try again when it has handled them"
+                        + "turn: \(count). It has no successor for them, so they would start nothing. Try again "
+                        + "when it has handled them"
                 )
             )
         }
@@ -73,7 +74,8 @@ extension ProcessChange {
                         kind: .lostMessages,
                         message:
                             "The process '\(version.id)' would no longer wait for the message '\(name)', of which it "
-                            + "has not yet taken \(count). They start no other process. Try again when it has handled them"
+                            + "has not yet taken \(count). They start no other process. Try again when it has "
+                            + "handled them"
                     )
                 )
             }

@@ -40,8 +40,8 @@ struct RunningCallers {
                 }
                 guard isNeeded else { continue }
                 let message =
-                    "Version \(version.number) of '\(version.id)' is still needed by \(call.describe(running)). Migrate "
-                    + "or cancel them, or wait until they have ended"
+                    "Version \(version.number) of '\(version.id)' is still needed by \(call.describe(running)). "
+                    + "Migrate or cancel them, or wait until they have ended"
                 objections.append(Objection(kind: .runningCallers, message: message))
                 break
             }

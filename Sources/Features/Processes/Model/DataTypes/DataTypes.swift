@@ -43,8 +43,8 @@ struct DataTypes: EnginePart, EmitsEvents, UsesTransaction, UsesVariables {
         }
     }
 
-    /// Why the newest of these versions refuses a value; nil if any accepts it. An older one may: a new optional property
-    /// is compatible, although an open object could have that name with any value.
+    /// Why the newest of these versions refuses a value; nil if any accepts it. An older one may: a new optional
+    /// property is compatible, although an open object could have that name with any value.
     func misfit(of value: [UInt8], asList: Bool = false, among files: ArraySlice<FileVersionRecord>) throws
         -> (schema: TypeSchema, validation: Validation)?
     {

@@ -12,8 +12,8 @@ struct TypeVersions {
 }
 
 extension DataTypes {
-    /// An instance begins with the version that was the latest at its `typesKey`. Without one, that is its start, or the
-    /// deployment of its definition if that is later.
+    /// An instance begins with the version that was the latest at its `typesKey`. Without one, that is its start, or
+    /// the deployment of its definition if that is later.
     ///
     /// - Parameter instance: nil for one that is about to start.
     func versions(of type: String, in process: CompiledProcess, _ instance: ProcessInstanceRecord?) throws
