@@ -79,7 +79,7 @@ import Testing
         let others = ["APPEND_AUDIT_LOG", "CHANGE_ALARMS", "CHANGE_PLACEMENT", "MOVE_SLOTS", "RETIRE_GROUP"]
         let forEvents = [
             "ADVANCE_TASK_MAIL", "KEEP_TRACE_CURSOR", "NOTE_DEAD_LETTER", "KEEP_DEAD_LETTER", "READ_DEAD_LETTER_COPY",
-            "ANNOUNCE_REVERT", "NOTE_OWNER_GRANTS", "NOTE_WAITING_TASK_MAIL",
+            "NOTE_OWNER_GRANTS", "NOTE_WAITING_TASK_MAIL",
         ]
         #expect(forNodes == Set(others + ["NOTE_PERSON"] + forTriggers + forJobs + forUploads + forEvents))
     }
