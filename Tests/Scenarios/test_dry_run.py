@@ -54,7 +54,8 @@ class DryRuns(unittest.TestCase):
         cls.url = f"http://127.0.0.1:{server.server_port}/"
 
     def disk(self):
-        return {path: path.is_file() and path.read_bytes() for path in self.files.rglob("[!.]*")}
+        paths = [path for path in self.files.rglob("[!.]*") if path.parent.name != ".thalweg-stamps"]
+        return {path: path.is_file() and path.read_bytes() for path in paths}
 
     def events(self):
         events = read(self.api, "earliest")[0]

@@ -171,10 +171,11 @@ def walk_decisions():
     step("DELETE /thalweg/v1/drafts/{name}", name="spare")
     step("PUT /thalweg/v1/drafts/{name}", {"text": "a"})
     parts = [("resources", ("c.txt", "c")), ("basedOn", (None, "resource:c.txt@0"))]
-    deployed = session.post(URL + "/thalweg/v1/deployments", files=parts, timeout=60)
-    assert deployed.ok, deployed.text
-    OPERATIONS["POST /thalweg/v1/deployments"].Case().validate_response(deployed, checks=CHECKS)
-    succeeded.add("POST /thalweg/v1/deployments")
+    for path, sent in [("deployments", parts), ("deployments/check", files), ("rehearsals", files)]:
+        response = session.post(f"{URL}/thalweg/v1/{path}", files=sent, timeout=60)
+        assert response.ok, response.text
+        OPERATIONS[f"POST /thalweg/v1/{path}"].Case().validate_response(response, checks=CHECKS)
+        succeeded.add(f"POST /thalweg/v1/{path}")
 
 
 def walk_retries():
@@ -421,6 +422,7 @@ def walk():
     for kind in ["group", "role", "tenant"]:
         step(f"PUT /v2/{kind}s/{{id}}", {"name": "b"})
     step("POST /thalweg/v1/backups")
+    step("POST /thalweg/v1/backups/keep-history")
     step("POST /thalweg/v1/cluster/confirm-time", {})
     step("GET /thalweg/v1/cluster/addresses")
     step("GET /thalweg/v1/cluster/identity")
@@ -478,6 +480,7 @@ def walk():
             send(operation.Case(path_parameters=existing(name)))
     files = [("resources", ("b.txt", "b"))]
     spare = call("POST", "/v2/deployments", files=files)["deployments"][0]["resource"]["resourceKey"]
+    step("POST /thalweg/v1/resources/{resourceKey}/deletion/check", resourceKey=spare)
     step("POST /v2/resources/{resourceKey}/deletion", resourceKey=spare)
     # A server that is alone compares nothing, and this one has its administrator.
     excused = {"GET /thalweg/v1/cluster/comparison", "POST /thalweg/v1/cluster/comparison", "POST /v2/setup/user"}
