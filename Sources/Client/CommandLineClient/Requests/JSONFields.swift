@@ -6,6 +6,8 @@ package struct JSONFields: Equatable, Sendable {
 
     package init() {}
 
+    package init(_ message: some JSONConvertible) { self.object = message.json.objectValue ?? JSONObject() }
+
     /// Setting nil removes the member, as in a dictionary.
     package subscript(name: String) -> JSONValue? {
         get { self.object[name] }

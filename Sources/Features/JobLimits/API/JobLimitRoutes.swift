@@ -1,23 +1,14 @@
 import HTTPAPI
 import HTTPMessages
-import JSON
-import JobLimitsCommands
 import ProcessEngine
 import ProcessesFeature
+
+@testable import JobLimitsCommands
 
 /// Sets limits, and shows how much of each is used (docs/guides/runners.md).
 enum JobLimitRoutes {
     private static let root = "/thalweg/v1/job-limits"
     private static let nameBytes = 256
-
-    private static let list: Shape = [
-        "items": [
-            [
-                "kind": .words(JobLimitRecord.Kind.allCases.map(\.rawValue)), "name tenantId": .text,
-                "concurrency": .integer.orNull, "rate reached": .text.orNull, "running waiting recentStarts": .integer,
-            ]
-        ]
-    ]
 
     static let routes: [Route] =
         [
@@ -28,7 +19,7 @@ enum JobLimitRoutes {
                 needs: .oneOf([.readInstance, .updateSystem]),
                 audit: .resource,
                 query: .inTenant,
-                gives: list,
+                gives: ItemList<ListedJobLimit>.shape,
                 note: "`reached` is `CONCURRENCY`, `RATE` or null"
             ) { call in
                 let tenantID = try call.queriedTenantID()
@@ -44,7 +35,7 @@ enum JobLimitRoutes {
                 "List the limits that keep a job waiting",
                 needs: .login,
                 audit: .job,
-                gives: list,
+                gives: ItemList<ListedJobLimit>.shape,
                 note: "Needs permission to read the job"
             ) { call in
                 let key = try call.key("jobKey")
@@ -62,7 +53,7 @@ enum JobLimitRoutes {
                 "Set the limit of \(noun)",
                 needs: need,
                 audit: .resource,
-                takes: ["concurrency?": .integer(in: JobRate.counts), "rate?": .name],
+                takes: JobLimitSettings.shape,
                 query: .inTenant,
                 note: "`rate` is like `10/s` or `500/15m`"
             ) { try await save(try limit(kind, $0), $0) },
@@ -88,9 +79,9 @@ enum JobLimitRoutes {
 
     private static func save(_ limit: JobLimitRecord, _ call: Call) async throws -> Response {
         var limit = limit
-        let body = try call.object()
-        limit.concurrency = try body.integer("concurrency", in: JobRate.counts)
-        if let text = try body.string("rate") {
+        let body = try call.message(JobLimitSettings.self)
+        limit.concurrency = body.concurrency
+        if let text = body.rate {
             guard let rate = JobRate(text) else { throw Problem.invalid("'rate' \(JobRate.requirement)") }
             (limit.rate, limit.period) = (rate.count, rate.period)
         }
@@ -107,14 +98,18 @@ enum JobLimitRoutes {
         let items = report.items.map { status in
             let limit = status.limit
             let reached = status.running >= limit.concurrency ?? .max ? "CONCURRENCY" : "RATE"
-            return JSONValue(members: [
-                "kind": .string(limit.kind.rawValue), "name": .string(limit.name), "tenantId": .string(limit.tenantID),
-                "concurrency": limit.concurrency.map { .int($0) } ?? .null,
-                "rate": limit.rate.map { .string(JobRate(count: $0, period: limit.period).description) } ?? .null,
-                "running": .int(status.running), "waiting": .int(status.waiting),
-                "recentStarts": .int(status.recentStarts), "reached": status.room > 0 ? .null : .string(reached),
-            ])
+            return ListedJobLimit(
+                kind: limit.kind,
+                name: limit.name,
+                tenantID: limit.tenantID,
+                concurrency: limit.concurrency,
+                rate: limit.rate.map { JobRate(count: $0, period: limit.period).description },
+                running: status.running,
+                waiting: status.waiting,
+                recentStarts: status.recentStarts,
+                reached: status.room > 0 ? nil : reached
+            )
         }
-        return .json(JSONValue(members: ["items": .array(items)]))
+        return .message(ItemList(items))
     }
 }

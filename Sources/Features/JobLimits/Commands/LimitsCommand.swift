@@ -34,12 +34,10 @@ package struct LimitsCommand: AsyncParsableCommand {
             }
         }
 
-        func stored(in session: Session) async throws -> JSONValue? {
+        func stored(in session: Session) async throws -> ListedJobLimit? {
             let list = try await session.connection.send(session.request(.get, path: "/job-limits", nil, about: title))
-            return list.member("items")?.arrayValue?.first {
-                $0.text("kind") == (jobType == nil ? "CONNECTION" : "JOB_TYPE")
-                    && $0.text("name") == jobType ?? connection
-            }
+            return list.items(as: ListedJobLimit.self)
+                .first { $0.isOfJobType == (jobType != nil) && $0.name == jobType ?? connection }
         }
 
         func request(_ method: APIRequest.Method, _ body: JSONValue?, in session: Session) -> APIRequest {
@@ -66,11 +64,11 @@ package struct LimitsCommand: AsyncParsableCommand {
                     .text("KIND"), .key("NAME"), .number("CONCURRENCY"), .text("RATE"), .number("RUNNING"),
                     .number("WAITING"), .text("REACHED"),
                 ])
-                for item in answer.member("items")?.arrayValue ?? [] {
+                for item in answer.items(as: ListedJobLimit.self) {
                     table.append([
-                        item.text("kind") == "JOB_TYPE" ? "job type" : "connection", item.text("name"),
-                        item.digits("concurrency"), item.text("rate"), item.digits("running"), item.digits("waiting"),
-                        item.text("reached").lowercased(),
+                        item.isOfJobType ? "job type" : "connection", item.name,
+                        item.concurrency.map { String($0) } ?? "", item.rate ?? "", String(item.running),
+                        String(item.waiting), item.reached?.lowercased() ?? "",
                     ])
                 }
                 try session.show(answer) {
@@ -102,11 +100,10 @@ package struct LimitsCommand: AsyncParsableCommand {
 
         func run() async throws {
             try await common.perform { session in
-                var body = JSONFields(texts: ["rate": rate])
-                body["concurrency"] = concurrency.map { .integer($0) }
+                var body = JSONFields(JobLimitSettings(concurrency: concurrency.map { Int64($0) }, rate: rate))
                 let settings = [("concurrency", "concurrency"), ("rate", "rate")]
                 try JSONFields.check(unset: unset, among: settings.map(\.0))
-                try body.keep(settings, of: try await subject.stored(in: session), unset: unset)
+                try body.keep(settings, of: try await subject.stored(in: session).map { JSONValue($0) }, unset: unset)
                 try await session.change(
                     subject.request(.put, body.value, in: session),
                     saying: "\(subject.title) is set"

@@ -63,6 +63,13 @@ package struct RequestObject {
         return .invalid("'\(self.path)\(name)' must be \(expected), not \(found)")
     }
 
+    /// What was read, unless it is required and absent.
+    func present<Value>(_ value: Value?, _ name: String, _ expected: String, isRequired: Bool) throws(Problem) -> Value?
+    {
+        if isRequired, value == nil { throw self.mismatch(expected, name, nil) }
+        return value
+    }
+
     private static func kind(of first: UInt8) -> String {
         switch first {
         case UInt8(ascii: "{"): "an object"
@@ -169,6 +176,20 @@ package struct RequestObject {
         return strings
     }
 
+    /// An array of what `read` accepts.
+    func elements<Element>(_ name: String, limit: Int, read: (JSONValue) -> Element?) throws(Problem) -> [Element]? {
+        guard let range = self.range(name) else { return nil }
+        guard let values = try self.value(name)?.arrayValue else { throw self.mismatch("an array", name, range) }
+        guard values.count <= limit else {
+            throw .invalid("'\(self.path)\(name)' must have at most \(limit) elements, not \(values.count)")
+        }
+        let elements = values.compactMap(read)
+        guard elements.count == values.count else {
+            throw .invalid("'\(self.path)\(name)' has an element of the wrong type")
+        }
+        return elements
+    }
+
     /// An array of objects.
     package func objects(_ name: String, limit: Int) throws(Problem) -> [RequestObject]? {
         guard let range = self.range(name) else { return nil }
@@ -207,6 +228,16 @@ package struct RequestObject {
     }
 
     // MARK: Variables
+
+    /// Any JSON value as a tree; nil if it is absent or null.
+    package func value(_ name: String) throws(Problem) -> JSONValue? {
+        guard let range = self.range(name) else { return nil }
+        do {
+            return try JSONParser.parse(self.bytes[range], limits: JSONLimits(depth: JSONLimits.deepest))
+        } catch {
+            throw Self.malformed(error)
+        }
+    }
 
     /// Any JSON value but null, in canonical form but for the points that are kept.
     package func requiredValue(_ name: String) throws(Problem) -> [UInt8] {
