@@ -1,5 +1,5 @@
 import JSON
-import StateMachine
+package import StateMachine
 
 extension MemberForm where Value == String {
     /// A request that requires it must not leave it empty.
@@ -95,7 +95,7 @@ extension MemberForm where Value == Int64 {
 }
 
 extension MemberForm where Value == Key {
-    package static var key: Self {
+    package static var key: MemberForm<Key> {
         Self(
             shape: { .key },
             write: { $1.quotedInt($0.rawValue) },

@@ -1,4 +1,4 @@
-import JSON
+package import JSON
 
 /// How a member of an `APIMessage` looks in JSON.
 package struct MemberForm<Value> {
@@ -94,7 +94,7 @@ extension MemberForm where Value: APIMessage {
 
 extension MemberForm where Value == JSONValue {
     /// A tree, which is not checked against its shape.
-    package static func json(_ shape: @autoclosure @escaping () -> Shape = .anything) -> Self {
+    package static func json(_ shape: @autoclosure @escaping () -> Shape = .anything) -> MemberForm<JSONValue> {
         Self(
             shape: shape,
             write: { $1.value($0) },
