@@ -299,13 +299,13 @@ let targets: [Target] = [
             "CLDAP", "COpenSSL", "Encodings", "Encryption", "Hashing", "HTTPMessages", "JSON", "Logs", "OutboundHTTP",
         ]
     ),
-    .clang("Web/CConsoleSite"),
-    .library("Web/Console", uses: ["CConsoleSite", "Checksum", "Compression"], exclude: ["Site"]),
+    .clang("Web/Console", named: "CConsoleSite", exclude: ["Site"]),
     .library(
         "Web/HTTPAPI",
         .serving,
         uses: [
-            "Authentication", "Console", "Encodings", "Gateway", "HTTPFraming", "HTTPMessages", "Identifiers", "JSON",
+            "Authentication", "CConsoleSite", "Checksum", "Compression", "Encodings", "Gateway", "HTTPFraming",
+            "HTTPMessages", "Identifiers", "JSON",
             "Lifecycle", "Logs", "Networking", "OutboundHTTP", "Outcomes", "StateMachine",
         ]
     ),
@@ -433,8 +433,8 @@ let targets: [Target] = [
         named: "AlarmsFeature",
         .cold,
         uses: [
-            "Alarms", "AlarmsCommands", "CAlarmsConsole", "Channels", "ClusterTransport", "CommandLineClient",
-            "CommandParsing", "Console", "EventStream", "FeatureKit", "Gateway", "Health", "HTTPAPI", "HTTPMessages",
+            "Alarms", "AlarmsCommands", "Channels", "ClusterTransport", "CommandLineClient",
+            "CommandParsing", "EventStream", "FeatureKit", "Gateway", "Health", "HTTPAPI", "HTTPMessages",
             "Identifiers", "JSON", "Logs", "Node", "Outcomes", "RaftCore", "Records", "ReplicaCore", "StateMachine",
             "StateStore", "Waiting",
         ]
@@ -450,7 +450,6 @@ let targets: [Target] = [
         .cold,
         uses: ["CommandLineClient", "CommandParsing", "JSON"]
     ),
-    .clang("Features/Alarms/Console", named: "CAlarmsConsole", exclude: ["assets"]),
     .library(
         "Features/Alarms/Health",
         .cold,
@@ -466,8 +465,8 @@ let targets: [Target] = [
         named: "AuthoringFeature",
         .cold,
         uses: [
-            "Authentication", "Authoring", "AuthoringCommands", "BuiltInJobs", "CAuthoringConsole", "CommandLineClient",
-            "Console", "DMN", "Encodings", "FeatureKit", "FEEL", "FEELChecking", "Forms", "Gateway", "HTTPAPI",
+            "Authentication", "Authoring", "AuthoringCommands", "BuiltInJobs", "CommandLineClient",
+            "DMN", "Encodings", "FeatureKit", "FEEL", "FEELChecking", "Forms", "Gateway", "HTTPAPI",
             "HTTPMessages", "Identifiers", "JobSchema", "JSON", "ProcessEngine", "ProcessesFeature", "StateMachine",
             "TimeZones",
         ]
@@ -478,7 +477,6 @@ let targets: [Target] = [
         .cold,
         uses: ["CommandLineClient", "CommandParsing", "Encodings", "JSON", "ProcessKit"]
     ),
-    .clang("Features/Authoring/Console", named: "CAuthoringConsole", exclude: ["assets"]),
     .library(
         "Features/Authoring/Model",
         named: "Authoring",
@@ -510,7 +508,7 @@ let targets: [Target] = [
         .cold,
         uses: [
             "Authentication", "BPMNModel", "BPMNParsing", "BuiltInJobs", "Bundles", "BundlesCommands",
-            "CBundlesConsole", "CommandLineClient", "Console", "FeatureKit", "Gateway", "HTTPAPI", "HTTPMessages",
+            "CommandLineClient", "FeatureKit", "Gateway", "HTTPAPI", "HTTPMessages",
             "Identifiers", "JSON", "Node", "PluginManifest", "PluginStore", "ProcessEngine", "ProcessesCommands",
             "ProcessesFeature", "Records", "StateMachine",
         ]
@@ -525,7 +523,6 @@ let targets: [Target] = [
             "Rows",
         ]
     ),
-    .clang("Features/Bundles/Console", named: "CBundlesConsole", exclude: ["assets"]),
     .library(
         "Features/Changes",
         named: "ChangesFeature",
@@ -552,8 +549,8 @@ let targets: [Target] = [
         named: "ClusterAdminFeature",
         .cold,
         uses: [
-            "Alarms", "AlarmsFeature", "CClusterAdminConsole", "ClusterAdminCommands", "ClusterState",
-            "ClusterTransport", "CommandLineClient", "CommandParsing", "Comparison", "Console", "DrillsModel",
+            "Alarms", "AlarmsFeature", "ClusterAdminCommands", "ClusterState",
+            "ClusterTransport", "CommandLineClient", "CommandParsing", "Comparison", "DrillsModel",
             "FeatureKit", "Gateway", "Health", "HTTPAPI", "HTTPMessages", "Identifiers", "JSON", "Lifecycle", "Node",
             "Outcomes", "ProcessEngine", "Records", "ReplicaCore", "StateMachine",
         ]
@@ -568,7 +565,6 @@ let targets: [Target] = [
             "StateMachine", "StateStore", "StorageFiles",
         ]
     ),
-    .clang("Features/ClusterAdmin/Console", named: "CClusterAdminConsole", exclude: ["assets"]),
     .library(
         "Features/Connectors",
         named: "ConnectorsFeature",
@@ -595,7 +591,7 @@ let targets: [Target] = [
         named: "DataTypesFeature",
         .cold,
         uses: [
-            "BPMNModel", "CDataTypesConsole", "CommandLineClient", "Console", "DataTypesCommands", "FeatureKit",
+            "BPMNModel", "CommandLineClient", "DataTypesCommands", "FeatureKit",
             "Gateway", "HTTPAPI", "HTTPMessages", "JSON", "JSONSchema", "Objects", "ProcessEngine", "ProcessesFeature",
             "Subscriptions",
         ]
@@ -606,7 +602,6 @@ let targets: [Target] = [
         .cold,
         uses: ["CommandLineClient", "CommandParsing", "JSON", "JSONSchema", "ProcessKit", "TextFiles"]
     ),
-    .clang("Features/DataTypes/Console", named: "CDataTypesConsole", exclude: ["assets"]),
     .library(
         "Features/Decisions",
         named: "DecisionsFeature",
@@ -626,20 +621,19 @@ let targets: [Target] = [
         named: "DoctorFeature",
         .cold,
         uses: [
-            "Alarms", "AlarmsFeature", "Authentication", "BuiltInJobs", "CDoctorConsole", "ClusterCertificates",
-            "CommandLineClient", "CommandParsing", "Console", "DrillsModel", "FeatureKit", "Gateway", "Health",
+            "Alarms", "AlarmsFeature", "Authentication", "BuiltInJobs", "ClusterCertificates",
+            "CommandLineClient", "CommandParsing", "DrillsModel", "FeatureKit", "Gateway", "Health",
             "HTTPAPI", "HTTPMessages", "Identifiers", "Identity", "IdentityFeature", "JobSchema", "JSON",
             "KeyRotationFeature", "Node", "PluginHost", "ProcessKit", "SetupFeature", "SetupKeys", "StateMachine",
         ]
     ),
-    .clang("Features/Doctor/Console", named: "CDoctorConsole", exclude: ["assets"]),
     .library(
         "Features/Drills",
         named: "DrillsFeature",
         .cold,
         uses: [
-            "Alarms", "AlarmsFeature", "CDrillsConsole", "ClusterTransport", "CommandLineClient", "CommandParsing",
-            "Console", "DrillsModel", "FeatureKit", "Gateway", "Health", "HTTPAPI", "HTTPMessages", "Identifiers",
+            "Alarms", "AlarmsFeature", "ClusterTransport", "CommandLineClient", "CommandParsing",
+            "DrillsModel", "FeatureKit", "Gateway", "Health", "HTTPAPI", "HTTPMessages", "Identifiers",
             "JSON", "Lifecycle", "Logs", "Node", "Outcomes", "ProcessKit", "Records", "Runners", "RunnersFeature",
             "SelfRestart", "StateMachine",
         ]
@@ -650,7 +644,6 @@ let targets: [Target] = [
         .cold,
         uses: ["CommandLineClient", "CommandParsing", "JSON", "ProcessKit"]
     ),
-    .clang("Features/Drills/Console", named: "CDrillsConsole", exclude: ["assets"]),
     .library("Features/Drills/Model", named: "DrillsModel", .cold, uses: ["Identifiers", "Records", "StateMachine"]),
     .library(
         "Features/Events",
@@ -680,17 +673,16 @@ let targets: [Target] = [
             "StateStore",
         ]
     ),
-    .library("Features/FeatureKit", uses: ["CommandLineClient", "CommandParsing", "Console", "HTTPAPI", "Node"]),
+    .library("Features/FeatureKit", uses: ["CommandLineClient", "CommandParsing", "HTTPAPI", "Node"]),
     .library(
         "Features/Fleet",
         named: "FleetFeature",
         .cold,
         uses: [
-            "CFleetConsole", "CommandParsing", "Console", "FeatureKit", "Gateway", "HTTPAPI", "HTTPMessages", "JSON",
+            "CommandParsing", "FeatureKit", "Gateway", "HTTPAPI", "HTTPMessages", "JSON",
             "Node", "OutboundHTTP", "PEM", "StateMachine",
         ]
     ),
-    .clang("Features/Fleet/Console", named: "CFleetConsole", exclude: ["assets"]),
     .library("Features/FTPS", uses: ["HTTPAPI", "HTTPMessages", "Identifiers", "Lifecycle", "Networking", "Shares"]),
     .library(
         "Features/GRPC",
@@ -710,8 +702,8 @@ let targets: [Target] = [
         "Features/Identity",
         named: "IdentityFeature",
         uses: [
-            "Alarms", "AlarmsFeature", "Authentication", "CIdentityConsole", "ClusterTransport", "CommandLineClient",
-            "CommandParsing", "Console", "Encodings", "FeatureKit", "Gateway", "Hashing", "Health", "HTTPAPI",
+            "Alarms", "AlarmsFeature", "Authentication", "ClusterTransport", "CommandLineClient",
+            "CommandParsing", "Encodings", "FeatureKit", "Gateway", "Hashing", "Health", "HTTPAPI",
             "HTTPMessages", "Identifiers", "Identity", "IdentityCommands", "JSON", "Logs", "Node", "Outcomes",
             "RaftCore", "Records", "ReplicaCore", "StateMachine",
         ]
@@ -722,7 +714,6 @@ let targets: [Target] = [
         .cold,
         uses: ["Authentication", "CommandLineClient", "CommandParsing", "Identity", "JSON", "Node"]
     ),
-    .clang("Features/Identity/Console", named: "CIdentityConsole", exclude: ["assets"]),
     .library(
         "Features/Identity/Model",
         named: "Identity",
@@ -733,14 +724,13 @@ let targets: [Target] = [
         named: "InboxFeature",
         .cold,
         uses: [
-            "Alarms", "AlarmsFeature", "BPMNModel", "BPMNParsing", "Bundles", "CInboxConsole", "Console", "Encodings",
+            "Alarms", "AlarmsFeature", "BPMNModel", "BPMNParsing", "Bundles", "Encodings",
             "EventReading", "EventStream", "FeatureKit", "FEEL", "Health",
             "Forms", "Gateway", "HTTPAPI", "HTTPMessages", "Identifiers", "Identity", "IdentityFeature", "Inbox",
             "JSON", "JSONSchema", "Logs", "MailTransport", "Node", "Objects", "ObjectsFeature", "Outcomes",
             "ProcessEngine", "ProcessesFeature", "Records", "StateMachine", "TimeZones", "XMLReading",
         ]
     ),
-    .clang("Features/Inbox/Console", named: "CInboxConsole", exclude: ["assets"]),
     .library(
         "Features/Inbox/Model",
         named: "Inbox",
@@ -750,7 +740,7 @@ let targets: [Target] = [
         "Features/Insight",
         named: "InsightFeature",
         uses: [
-            "CInsightConsole", "CommandLineClient", "Console", "EventReading", "EventStream", "FeatureKit", "Gateway",
+            "CommandLineClient", "EventReading", "EventStream", "FeatureKit", "Gateway",
             "HTTPAPI", "HTTPMessages", "Identifiers", "Identity", "Insight", "InsightCommands", "JSON", "LakeFeature",
             "LakeTables", "Parquet", "ProcessEngine", "ProcessKit", "StateMachine",
         ]
@@ -761,7 +751,6 @@ let targets: [Target] = [
         .cold,
         uses: ["CommandLineClient", "CommandParsing", "JSON", "ProcessKit"]
     ),
-    .clang("Features/Insight/Console", named: "CInsightConsole", exclude: ["assets"]),
     .library("Features/Insight/Model", named: "Insight"),
     .library(
         "Features/JobLimits",
@@ -822,8 +811,8 @@ let targets: [Target] = [
         "Features/Objects",
         named: "ObjectsFeature",
         uses: [
-            "Alarms", "AlarmsFeature", "Authentication", "ClusterTransport", "CObjectsConsole", "CommandLineClient",
-            "CommandParsing", "Console", "COpenSSL", "Encodings", "FeatureKit", "FileStores", "Gateway", "Hashing",
+            "Alarms", "AlarmsFeature", "Authentication", "ClusterTransport", "CommandLineClient",
+            "CommandParsing", "COpenSSL", "Encodings", "FeatureKit", "FileStores", "Gateway", "Hashing",
             "Health", "HTTPAPI", "HTTPMessages", "Identifiers", "Identity", "IdentityFeature", "JSON", "Logs",
             "Networking", "Node", "Objects", "ObjectsCommands", "Outcomes", "ProcessKit", "RaftCore", "Records",
             "ReplicaCore", "StateMachine", "StateStore", "StorageFiles",
@@ -835,7 +824,6 @@ let targets: [Target] = [
         .cold,
         uses: ["CommandLineClient", "CommandParsing", "JSON", "ProcessKit", "StorageFiles"]
     ),
-    .clang("Features/Objects/Console", named: "CObjectsConsole", exclude: ["assets"]),
     .library(
         "Features/Objects/Model",
         named: "Objects",
@@ -846,7 +834,7 @@ let targets: [Target] = [
         named: "PluginsFeature",
         .cold,
         uses: [
-            "CommandLineClient", "CommandParsing", "Console", "CPluginKit", "CPluginsConsole", "Encodings",
+            "CommandLineClient", "CommandParsing", "CPluginKit", "Encodings",
             "FeatureKit", "Gateway", "HTTPAPI", "HTTPMessages", "Identifiers", "JSON", "Lifecycle", "Logs", "Node",
             "ObjectsFeature", "PluginHost", "PluginManifest", "Plugins", "PluginsCommands", "PluginStore", "ProcessKit",
             "StateMachine",
@@ -867,7 +855,6 @@ let targets: [Target] = [
         .cold,
         uses: ["CommandLineClient", "CommandParsing", "JSON", "PluginAuthoring", "PluginHost", "ProcessKit"]
     ),
-    .clang("Features/Plugins/Console", named: "CPluginsConsole", exclude: ["assets"]),
     .clang(
         "Features/Plugins/Kit",
         named: "CPluginKit",
@@ -888,7 +875,7 @@ let targets: [Target] = [
         named: "ProcessesFeature",
         uses: [
             "Authentication", "BackupCore", "BPMNModel", "BPMNParsing", "Bundles", "ClusterTransport",
-            "CommandLineClient", "CommandParsing", "Console", "CProcessesConsole", "DMN", "FeatureKit", "FEELChecking",
+            "CommandLineClient", "CommandParsing", "DMN", "FeatureKit", "FEELChecking",
             "Gateway", "HTTPAPI", "HTTPMessages", "Identifiers", "JSON", "JSONSchema", "Logs", "Networking", "Node",
             "Outcomes", "ProcessEngine", "ProcessesCommands", "RaftCore", "RaftLog", "Records", "ReplicaCore",
             "ServiceDescriptions", "StateMachine", "StateStore", "TextFiles", "TimeZones",
@@ -915,7 +902,6 @@ let targets: [Target] = [
             "ServiceDescriptions", "TimeZones", "XMLReading",
         ]
     ),
-    .clang("Features/Processes/Console", named: "CProcessesConsole", exclude: ["assets"]),
     .library(
         "Features/Processes/ServiceDescriptions",
         uses: ["BPMNModel", "FEEL", "JSON", "Suggestions", "XMLReading"]
@@ -968,7 +954,7 @@ let targets: [Target] = [
         named: "RunnersFeature",
         uses: [
             "Alarms", "AlarmsFeature", "Authentication", "BuiltInJobs", "ClusterTransport", "CommandLineClient",
-            "CommandParsing", "Compression", "Console", "CRunnersConsole", "Databases", "Encodings", "FeatureKit",
+            "CommandParsing", "Compression", "Databases", "Encodings", "FeatureKit",
             "Gateway", "Health", "HTTPAPI", "HTTPMessages", "Identifiers", "InstanceRecords", "JobKit", "JobSchema",
             "JSON", "Logs", "Node", "Objects", "ObjectsFeature", "Outcomes", "PluginManifest", "PluginStore",
             "ProcessEngine", "RaftCore", "Records", "ReplicaCore", "Runners", "RunnersCommands", "StateMachine",
@@ -984,7 +970,6 @@ let targets: [Target] = [
             "ProcessKit", "Runner", "TimeZones",
         ]
     ),
-    .clang("Features/Runners/Console", named: "CRunnersConsole", exclude: ["assets"]),
     .library(
         "Features/Runners/Model",
         named: "Runners",
@@ -995,7 +980,7 @@ let targets: [Target] = [
         named: "SchedulesFeature",
         .cold,
         uses: [
-            "Authentication", "CommandLineClient", "CommandParsing", "Console", "CSchedulesConsole", "DropFolders",
+            "Authentication", "CommandLineClient", "CommandParsing", "DropFolders",
             "Encodings", "FeatureKit", "FEELChecking", "Gateway", "HTTPAPI", "HTTPMessages", "Identifiers", "Identity",
             "IdentityFeature", "JSON", "Logs", "Node", "ObjectsFeature", "Outcomes", "PluginManifest", "PluginStore",
             "ProcessesFeature", "Records", "Runners", "RunnersFeature", "Schedules", "SchedulesCommands",
@@ -1008,7 +993,6 @@ let targets: [Target] = [
         .cold,
         uses: ["Bundles", "CommandLineClient", "CommandParsing", "Encodings", "FEELChecking", "JSON", "ProcessKit"]
     ),
-    .clang("Features/Schedules/Console", named: "CSchedulesConsole", exclude: ["assets"]),
     .library(
         "Features/Schedules/DropFolders",
         uses: ["Gateway", "Hashing", "Logs", "Objects", "Outcomes", "ProcessKit", "Schedules", "StateMachine"]
@@ -1026,7 +1010,7 @@ let targets: [Target] = [
         named: "ServicesFeature",
         .cold,
         uses: [
-            "Bundles", "CommandLineClient", "Console", "CServicesConsole", "FeatureKit", "Gateway", "HTTPAPI",
+            "Bundles", "CommandLineClient", "FeatureKit", "Gateway", "HTTPAPI",
             "HTTPMessages", "Identifiers", "JSON", "Node", "OutboundHTTP", "ProcessEngine", "ProcessesFeature",
             "ServiceDescriptions", "ServicesCommands", "SubscriptionsFeature",
         ]
@@ -1037,14 +1021,13 @@ let targets: [Target] = [
         .cold,
         uses: ["CommandLineClient", "CommandParsing", "JSON"]
     ),
-    .clang("Features/Services/Console", named: "CServicesConsole", exclude: ["assets"]),
     .library(
         "Features/Subscriptions",
         named: "SubscriptionsFeature",
         uses: [
             "Alarms", "AlarmsFeature", "Authentication", "BPMNModel", "ClusterTransport", "CommandLineClient",
-            "CommandParsing", "ConnectorKit", "Connectors", "ConnectorsFeature", "Console", "CSubscriptionsConsole",
-            "Encodings", "EventReading", "EventStream", "FeatureKit", "FEELChecking", "Gateway", "Hashing", "Health",
+            "CommandParsing", "ConnectorKit", "Connectors", "ConnectorsFeature", "Encodings", "EventReading",
+            "EventStream", "FeatureKit", "FEELChecking", "Gateway", "Hashing", "Health",
             "HTTPAPI", "HTTPMessages", "Identifiers", "Identity", "IdentityFeature", "InstanceRecords", "JobKit",
             "JSON", "Node", "Objects", "ObjectsFeature", "OutboundHTTP", "Outcomes", "PEM", "Records", "ReplicaCore",
             "StateMachine", "Subscriptions", "SubscriptionsCommands",
@@ -1056,7 +1039,6 @@ let targets: [Target] = [
         .cold,
         uses: ["CommandLineClient", "CommandParsing", "FEELChecking", "JSON"]
     ),
-    .clang("Features/Subscriptions/Console", named: "CSubscriptionsConsole", exclude: ["assets"]),
     .library(
         "Features/Subscriptions/Model",
         named: "Subscriptions",
@@ -1071,7 +1053,7 @@ let targets: [Target] = [
         .cold,
         uses: [
             "Alarms", "AlarmsFeature", "Authentication", "BackupCore", "Channels", "ClusterTransport",
-            "CommandLineClient", "CommandParsing", "Console", "CSettingsConsole", "FeatureKit", "Gateway", "Health",
+            "CommandLineClient", "CommandParsing", "FeatureKit", "Gateway", "Health",
             "HTTPAPI", "HTTPMessages", "Identifiers", "Identity", "IdentityFeature", "JSON", "Logs", "Node", "PEM",
             "ProcessKit", "Records", "ReplicaCore", "SettingLayers", "SettingsCommands", "SettingsModel",
             "StateMachine", "StateStore",
@@ -1083,7 +1065,6 @@ let targets: [Target] = [
         .cold,
         uses: ["CommandLineClient", "CommandParsing", "JSON", "ProcessKit", "RestartCommands"]
     ),
-    .clang("Features/Settings/Console", named: "CSettingsConsole", exclude: ["assets"]),
     .library(
         "Features/Settings/Model",
         named: "SettingsModel",

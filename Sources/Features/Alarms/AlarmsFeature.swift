@@ -1,8 +1,6 @@
 import Alarms
 import AlarmsCommands
-import CAlarmsConsole
 package import CommandLineClient
-package import Console
 import FeatureKit
 package import HTTPAPI
 package import StateMachine
@@ -14,8 +12,6 @@ package struct AlarmsFeature: Feature {
     package var module: Module? { .alarms }
 
     package var routes: [Route] { NodeHealthRoutes.routes + AlarmRoutes.routes }
-
-    package var console: ConsoleFiles? { ConsoleFiles(alarmsConsoleFiles) }
 
     package var commands: Subcommands { alarmCommands }
 }

@@ -1,8 +1,6 @@
 import Authoring
 import AuthoringCommands
-import CAuthoringConsole
 package import CommandLineClient
-package import Console
 import FeatureKit
 package import HTTPAPI
 package import ProcessesFeature
@@ -27,6 +25,4 @@ package struct AuthoringFeature: Feature {
     }
 
     package var commands: Subcommands { [.processes: [FormsCommand.self]] }
-
-    package var console: ConsoleFiles? { ConsoleFiles(authoringConsoleFiles) }
 }

@@ -1,8 +1,6 @@
-import CClusterAdminConsole
 package import ClusterAdminCommands
 import ClusterState
 package import CommandLineClient
-package import Console
 import FeatureKit
 package import HTTPAPI
 package import StateMachine
@@ -22,8 +20,6 @@ package struct ClusterAdminFeature: Feature {
             AddressRoutes.routes, HealthRoutes.routes, HistoryRoutes.routes,
         ].flatMap { $0 }
     }
-
-    package var console: ConsoleFiles? { ConsoleFiles(clusterAdminConsoleFiles) }
 
     package var commands: Subcommands { clusterAdminCommands(adding: additions) }
 }

@@ -1,6 +1,4 @@
-import CDataTypesConsole
 package import CommandLineClient
-package import Console
 import DataTypesCommands
 import FeatureKit
 package import HTTPAPI
@@ -11,6 +9,4 @@ package struct DataTypesFeature: Feature {
 
     package var routes: [Route] { TypeRoutes.routes }
     package var commands: Subcommands { [.data: [TypesCommand.self]] }
-
-    package var console: ConsoleFiles? { ConsoleFiles(dataTypesConsoleFiles) }
 }

@@ -1,7 +1,5 @@
-import CDoctorConsole
 package import CommandLineClient
 import CommandParsing
-package import Console
 import FeatureKit
 package import HTTPAPI
 
@@ -11,5 +9,4 @@ package struct DoctorFeature: Feature {
 
     package var commands: Subcommands { [.cluster: [DoctorCommand.self]] }
     package var routes: [Route] { [CheckupRoute.route, ProductionChecks.route] }
-    package var console: ConsoleFiles? { ConsoleFiles(doctorConsoleFiles) }
 }

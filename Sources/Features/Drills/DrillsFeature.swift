@@ -1,5 +1,3 @@
-import CDrillsConsole
-package import Console
 import DrillsModel
 import FeatureKit
 import Gateway
@@ -14,7 +12,6 @@ package struct DrillsFeature: Feature {
 
     package var module: Module? { .drills }
     package var routes: [Route] { DrillRoutes.routes + FaultRoutes.routes + RestartRoutes.routes }
-    package var console: ConsoleFiles? { ConsoleFiles(drillsConsoleFiles) }
 
     package var viewRules: [ViewRule] {
         [View.drill, .drillReport].map { view in

@@ -1,5 +1,4 @@
 package import CommandLineClient
-package import Console
 package import HTTPAPI
 package import Node
 
@@ -14,21 +13,17 @@ package protocol Feature: NodeFeature {
 
     /// Which rows of its views a caller may see.
     var viewRules: [ViewRule] { get }
-
-    /// Its pages of the console, with their menu entries and texts.
-    var console: ConsoleFiles? { get }
 }
 
 extension Feature {
     package var commands: Subcommands { [:] }
     package var routes: [Route] { [] }
     package var viewRules: [ViewRule] { [] }
-    package var console: ConsoleFiles? { nil }
 }
 
 extension [any Feature] {
     /// What a server with these features serves.
     package var apiContent: APIContent {
-        APIContent(routes: flatMap(\.routes), viewRules: flatMap(\.viewRules), console: compactMap(\.console))
+        APIContent(routes: flatMap(\.routes), viewRules: flatMap(\.viewRules))
     }
 }

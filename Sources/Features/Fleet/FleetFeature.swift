@@ -1,5 +1,3 @@
-import CFleetConsole
-package import Console
 import FeatureKit
 package import HTTPAPI
 
@@ -8,6 +6,4 @@ package struct FleetFeature: Feature {
     package init() {}
 
     package var routes: [Route] { FleetRoutes.routes }
-
-    package var console: ConsoleFiles? { ConsoleFiles(fleetConsoleFiles) }
 }

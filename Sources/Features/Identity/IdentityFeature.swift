@@ -1,6 +1,4 @@
-import CIdentityConsole
 package import CommandLineClient
-package import Console
 import FeatureKit
 package import HTTPAPI
 import Identity
@@ -24,8 +22,6 @@ package struct IdentityFeature: Feature {
         let scope: ViewRule.Scope = { viewer, _, _ in viewer.access.isConfined ? viewer.ofOwnTenants : [] }
         return [ViewRule(.auditLog, scope: scope) { $0.granted(.readAudit, on: "category") }]
     }
-
-    package var console: ConsoleFiles? { ConsoleFiles(identityConsoleFiles) }
 
     package var commands: Subcommands { identityCommands }
 }

@@ -1,5 +1,3 @@
-import CInboxConsole
-package import Console
 import FeatureKit
 package import Gateway
 package import HTTPAPI
@@ -23,8 +21,6 @@ package struct InboxFeature: Feature {
     package var viewRules: [ViewRule] {
         [View.taskNote, .taskResult, .taskMailWish].map { ViewRule($0) { $0.all(if: false) } }
     }
-
-    package var console: ConsoleFiles? { ConsoleFiles(inboxConsoleFiles) }
 
     package func nodeService(on node: NodeContext) -> (any NodeService)? { TaskMailer(node) }
 

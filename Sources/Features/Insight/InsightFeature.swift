@@ -1,6 +1,4 @@
-import CInsightConsole
 package import CommandLineClient
-package import Console
 import FeatureKit
 package import HTTPAPI
 import InsightCommands
@@ -11,5 +9,4 @@ package struct InsightFeature: Feature {
 
     package var routes: [Route] { [ReportRoute.route, ForecastRoute.route, EventLogRoute.route, StoryRoute.route] }
     package var commands: Subcommands { [.processes: [StoryCommand.self, InsightCommand.self, ForecastCommand.self]] }
-    package var console: ConsoleFiles? { ConsoleFiles(insightConsoleFiles) }
 }

@@ -1,6 +1,4 @@
-import CObjectsConsole
 package import CommandLineClient
-package import Console
 import FeatureKit
 package import HTTPAPI
 import Objects
@@ -23,6 +21,4 @@ package struct ObjectsFeature: Feature {
     }
 
     package var commands: Subcommands { objectCommands }
-
-    package var console: ConsoleFiles? { ConsoleFiles(objectsConsoleFiles) }
 }

@@ -1,6 +1,4 @@
-import CPluginsConsole
 package import CommandLineClient
-package import Console
 import FeatureKit
 package import HTTPAPI
 package import Node
@@ -15,8 +13,6 @@ package struct PluginsFeature: Feature {
     package var module: Module? { .plugins }
 
     package var routes: [Route] { PluginRoutes.routes + PluginPageRoutes.routes }
-
-    package var console: ConsoleFiles? { ConsoleFiles(pluginsConsoleFiles) }
 
     package var commands: Subcommands { [.jobs: [PluginsCommand.self]] }
 

@@ -1,6 +1,4 @@
-import CProcessesConsole
 package import CommandLineClient
-package import Console
 import FeatureKit
 package import HTTPAPI
 import ProcessEngine
@@ -29,8 +27,6 @@ package struct ProcessesFeature: Feature {
     }
 
     package var viewRules: [ViewRule] { ProcessViewRules.all }
-
-    package var console: ConsoleFiles? { ConsoleFiles(processesConsoleFiles) }
 
     package var commands: Subcommands { processCommands }
 }

@@ -1,6 +1,4 @@
-import CRunnersConsole
 package import CommandLineClient
-package import Console
 import FeatureKit
 package import HTTPAPI
 import Runners
@@ -34,6 +32,4 @@ package struct RunnersFeature: Feature {
     }
 
     package var commands: Subcommands { runnerCommands }
-
-    package var console: ConsoleFiles? { ConsoleFiles(runnersConsoleFiles) }
 }

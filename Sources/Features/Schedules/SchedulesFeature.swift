@@ -1,6 +1,4 @@
-import CSchedulesConsole
 package import CommandLineClient
-package import Console
 import FeatureKit
 package import HTTPAPI
 import Schedules
@@ -29,6 +27,4 @@ package struct SchedulesFeature: Feature {
     package func outsideEffects(of events: [Event]) -> [String] { RunRecord.outsideEffects(of: events) }
 
     package var commands: Subcommands { scheduleCommands }
-
-    package var console: ConsoleFiles? { ConsoleFiles(schedulesConsoleFiles) }
 }

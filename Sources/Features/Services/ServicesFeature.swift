@@ -1,6 +1,4 @@
-import CServicesConsole
 package import CommandLineClient
-package import Console
 import FeatureKit
 package import HTTPAPI
 package import Node
@@ -14,8 +12,6 @@ package struct ServicesFeature: Feature {
     package var module: Module? { .services }
     package var routes: [Route] { ServiceRoutes.routes }
     package var commands: Subcommands { [.processes: [ServicesCommand.self]] }
-
-    package var console: ConsoleFiles? { ConsoleFiles(servicesConsoleFiles) }
 
     package func nodeService(on node: NodeContext) -> (any NodeService)? { ProviderProber(node) }
 }

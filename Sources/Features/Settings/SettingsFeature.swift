@@ -1,6 +1,4 @@
-import CSettingsConsole
 package import CommandLineClient
-package import Console
 import FeatureKit
 package import HTTPAPI
 package import Node
@@ -14,7 +12,6 @@ package struct SettingsFeature: Feature {
 
     package var module: Module? { .settings }
     package var routes: [Route] { SettingsRoutes.routes + ChannelRoutes.routes }
-    package var console: ConsoleFiles? { ConsoleFiles(settingsConsoleFiles) }
     package var backupContent: (any BackupContent)? { SettingsBackup() }
     package var commands: Subcommands { [.cluster: [SettingsCommand.self]] }
 }

@@ -1,6 +1,4 @@
-import CSubscriptionsConsole
 package import CommandLineClient
-package import Console
 import FeatureKit
 package import Gateway
 package import HTTPAPI
@@ -18,8 +16,6 @@ package struct SubscriptionsFeature: Feature {
     package var module: Module? { .subscriptions }
     package var routes: [Route] { SubscriptionRoutes.routes + ConsumerRoutes.routes + PublicationRoutes.routes }
     package var commands: Subcommands { subscriptionCommands }
-
-    package var console: ConsoleFiles? { ConsoleFiles(subscriptionsConsoleFiles) }
 
     package func nodeService(on node: NodeContext) -> (any NodeService)? { Dispatcher(node, trigger: trigger) }
 

@@ -61,7 +61,7 @@ import Testing
                 let reply = try await client.send("GET", "\(folder)\(path.split(separator: "/assets/")[1])")
 
                 // then
-                #expect(reply.status == 200, "files.c needs a row for \(path)")
+                #expect(reply.status == 200, "generate files.c anew for \(path)")
                 let content = try Data(contentsOf: Self.sources.appending(path: path))
                 #expect(reply.body == Array(content), "\(path)")
                 let suffix = String(path.split(separator: ".").last ?? "")

@@ -1,4 +1,3 @@
-import Console
 import HTTPMessages
 
 /// The console: pages for browsers, which use the API like any other client.
@@ -27,7 +26,7 @@ enum ConsoleRoutes {
         let path = call.request.target.path
         // The page's links are relative, so the base path needs its slash.
         guard !path.isEmpty else { return Response(status: 308, fields: [("Location", call.basePath + "/")]) }
-        let site = call.backend.shared { ConsoleSite(adding: call.backend.content.console) }
+        let site = call.backend.shared { ConsoleSite() }
         guard let file = site.file(at: path) else { throw Problem.unknownPath(path) }
         let tag = "\"\(site.version)\""
         var response = Response(status: 200)

@@ -5,27 +5,24 @@ import Compression
 /// The console's embedded files.
 ///
 /// Asset paths contain the site's version, so their content never changes and no browser mixes files of two versions.
-package struct ConsoleSite: Sendable {
-    package struct File: Sendable {
+struct ConsoleSite: Sendable {
+    struct File: Sendable {
         /// With the character set.
-        package let mediaType: String
-        package let content: [UInt8]
+        let mediaType: String
+        let content: [UInt8]
         /// The content as a frame of Zstandard; nil if that would not be shorter.
-        package let frame: [UInt8]?
+        let frame: [UInt8]?
         /// Whether the content at this path is immutable.
-        package let isForEver: Bool
+        let isForEver: Bool
     }
 
     /// Letters and digits. It changes whenever any file changes.
-    package let version: String
+    let version: String
     private let files: [String: File]
 
     /// Takes some milliseconds.
-    ///
-    /// - Precondition: no two files have the same path.
-    package init(adding features: [ConsoleFiles]) {
-        let embedded = ([ConsoleFiles(consoleShellFiles)] + features).flatMap(\.texts).map { ($0.path, $0.text) }
-        let texts = Self.completed(Dictionary(uniqueKeysWithValues: embedded)).sorted { $0.key < $1.key }
+    init() {
+        let texts = Self.completed(Self.embedded).sorted { $0.key < $1.key }
         var checksum = CRC32C()
         for (path, text) in texts { checksum.add(Array((path + text).utf8)) }
         let version = String(checksum.value, radix: 16)
@@ -49,7 +46,18 @@ package struct ConsoleSite: Sendable {
 
     /// - Parameter path: of a request, without its query.
     /// - Returns: nil if the site has no such file.
-    package func file(at path: Substring) -> File? { self.files[String(path)] }
+    func file(at path: Substring) -> File? { self.files[String(path)] }
+
+    /// The texts of the shell and of all features, by paths such as `assets/pages/alarms.mjs`.
+    private static var embedded: [String: String] {
+        func string(_ bytes: UnsafeRawPointer) -> String { String(cString: bytes.assumingMemoryBound(to: CChar.self)) }
+        var (row, texts) = (consoleFiles(), [String: String]())
+        while let path = row[0], let text = row[1] {
+            texts[string(path)] = string(text)
+            row += 2
+        }
+        return texts
+    }
 
     /// Adds the modules that list the menu entries and texts of all features, and links for what the page needs at
     /// once. `Tests/Web/ConsoleTests/site/site.mjs` does the same for the source folders.

@@ -11,14 +11,15 @@ globalThis.crypto ??= webcrypto;
 
 const sources = fileURLToPath(new URL('../../../../Sources/', import.meta.url));
 
-/** Each folder with files of the site, and the C file that embeds them with `prefix` before their paths. */
-export const parts = [
-    { folder: 'Web/Console/Site', table: 'Web/CConsoleSite/files.c', prefix: '../Console/Site/' },
+/** Each folder with files of the site. */
+export const folders = [
+    'Web/Console/Site',
     ...readdirSync(join(sources, 'Features'))
-        .map(feature => `Features/${feature}/Console`)
-        .filter(folder => existsSync(join(sources, folder)))
-        .map(folder => ({ folder, table: `${folder}/files.c`, prefix: '' })),
-].map(({ folder, table, prefix }) => ({ folder: join(sources, folder), table: join(sources, table), prefix }));
+        .sort()
+        .map(feature => `Features/${feature}/Console`),
+]
+    .map(folder => join(sources, folder))
+    .filter(existsSync);
 
 export const pathsIn = folder =>
     readdirSync(folder, { recursive: true }).filter(path => /^(index\.html|assets\/.*\.\w+)$/.test(path));
@@ -26,7 +27,7 @@ export const pathsIn = folder =>
 /** @returns {Map<string, string>} the text of every file, by its path in the site */
 export function assemble() {
     const texts = new Map(
-        parts.flatMap(({ folder }) => pathsIn(folder).map(path => [path, readFileSync(join(folder, path), 'utf8')])),
+        folders.flatMap(folder => pathsIn(folder).map(path => [path, readFileSync(join(folder, path), 'utf8')])),
     );
     const names = folder =>
         [...texts.keys()]

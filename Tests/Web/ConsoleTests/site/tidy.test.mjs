@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { test } from 'node:test';
 
-import { load, parts, pathsIn, siteFolder } from './site.mjs';
+import { folders, load, pathsIn, siteFolder } from './site.mjs';
 
 const { entryOf, fetchPage, fetchPanel, navigation, pageNamed, pageNames, panels } = await load('pages.mjs');
 const { languages, texts } = await load('text.mjs');
@@ -71,14 +71,8 @@ test('every page and panel has its module', async () => {
     }
 });
 
-test('the binary has every file, and no two have the same path', () => {
-    for (const { folder, table, prefix } of parts) {
-        for (const path of pathsIn(folder)) {
-            const row = `"${path}", (const unsigned char[]){\n#embed "${prefix}${path}"\n`;
-            assert.ok(read(table).includes(row), `${table} needs a row for ${path}`);
-        }
-    }
-    const paths = parts.flatMap(({ folder }) => pathsIn(folder));
+test('no two files have the same path', () => {
+    const paths = folders.flatMap(pathsIn);
     assert.equal(new Set(paths).size, paths.length);
 });
 

@@ -1,1 +1,0 @@
-const void *_Nullable const *_Nonnull pluginsConsoleFiles(void);
