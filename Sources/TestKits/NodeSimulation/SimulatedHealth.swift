@@ -30,7 +30,7 @@ final class SimulatedHealth {
             policy.routes = [AlarmRoute(channel: "pager", audience: .people)]
             self.host = host
             self.life = host.life
-            self.monitor = HealthMonitor(node: host.id, policy: policy, now: now)
+            self.monitor = HealthMonitor(node: host.id, kinds: AlarmKinds(), policy: policy, now: now)
         }
 
         var isRunning: Bool { self.host.life == self.life && self.host.isUp }

@@ -7,10 +7,11 @@ import Testing
             "*", "backup-*", "node-3", "node-*", "node-1*", "node-down:node-12-drill", "node-down:*", "link-1-3",
             "site-north", "job-*", "schedule-nightly", "run-failed:schedule-n*", "process:stock-low", "proc*",
             "process:acme.*", "settings-differ:auth", "engine", "replica-lag:objects-node-2", "no-leader:group-1",
-        ] + AlarmKind.allCases.map(\.rawValue)
+            "lake", "other-history:lake", "bucket", "runners", "task-mail", "recovery-kit-stale:ca",
+        ] + installedKinds.all.map(\.name)
     )
     func `what can match an alarm is accepted`(_ pattern: String) {
-        #expect(AlarmPattern.objection(to: pattern) == nil)
+        #expect(AlarmPattern(installedKinds).objection(to: pattern) == nil)
     }
 
     @Test(
@@ -23,7 +24,7 @@ import Testing
         ]
     )
     func `what cannot is refused with the nearest name`(_ pattern: String, _ advice: String) throws {
-        let objection = try #require(AlarmPattern.objection(to: pattern))
+        let objection = try #require(AlarmPattern(installedKinds).objection(to: pattern))
 
         #expect(objection.contains(advice), "\(objection)")
     }

@@ -1,6 +1,9 @@
 import Alarms
+import DrillsFeature
 import Health
 import Identifiers
+import LakeFeature
+import SettingsFeature
 import Testing
 
 @Suite struct ChoreTests {

@@ -233,10 +233,14 @@ import Testing
         let path = URL(filePath: #filePath).appending(path: "../../../../docs/runbook.md").standardized
         let sections = try String(contentsOf: path, encoding: .utf8).components(separatedBy: "\n## ")
 
-        for kind in AlarmKind.allCases {
-            let section = try #require(sections.first { $0.hasPrefix("\(kind.rawValue)\n") }, "\(kind)")
+        // A kind that its feature does not list would be raised without its delay and its next step.
+        #expect(
+            Set(sections.dropFirst().map { String($0.prefix { $0 != "\n" }) }) == Set(installedKinds.all.map(\.name))
+        )
+        for kind in installedKinds.all {
+            let section = try #require(sections.first { $0.hasPrefix("\(kind.name)\n") }, "\(kind.name)")
             for part in ["Meaning", "Likely causes", "Look at", "Do", "Don't"] {
-                #expect(section.contains("**\(part):**"), "\(kind) lacks \(part)")
+                #expect(section.contains("**\(part):**"), "\(kind.name) lacks \(part)")
             }
         }
     }

@@ -1,8 +1,13 @@
 import Alarms
+import AlarmsFeature
 import BackupCore
 import Health
 import Identifiers
+import InstalledFeatures
+import Node
 import Randomness
+
+let installedKinds = Installation.installed.alarmKinds
 
 /// Monitors of several nodes in simulated time. Consensus is reduced to its promise: a node that reaches a majority
 /// of the voters leads, and changes one registry for all that reach it. A takeover begins a second such history.
@@ -41,7 +46,7 @@ final class HealthWorld {
         init(_ id: NodeID, _ policy: AlarmPolicy, _ epoch: Epoch) {
             self.id = id
             self.epoch = epoch
-            monitor = HealthMonitor(node: id, policy: policy, now: 0)
+            monitor = HealthMonitor(node: id, kinds: installedKinds, policy: policy, now: 0)
             facts.backlog = NodeFacts.Backlog()
         }
     }
@@ -113,7 +118,7 @@ final class HealthWorld {
     func restart(_ node: Int) { restart(self[node], with: self[node].monitor.memory) }
 
     private func restart(_ member: Member, with memory: AlarmMemory) {
-        member.monitor = HealthMonitor(node: member.id, policy: policy, now: now)
+        member.monitor = HealthMonitor(node: member.id, kinds: installedKinds, policy: policy, now: now)
         member.monitor.resume(with: memory)
         member.sending = []
         member.condition = .running

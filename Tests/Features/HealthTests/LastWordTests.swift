@@ -70,7 +70,11 @@ import Testing
         let alarms = world.delivered.flatMap { $0.notice.alarms }
         #expect(world.told() == ["raised site-lost:site-standby", "raised quorum-lost:cluster"])
         #expect(alarms.map { $0.finding.severity } == [.warning, .critical])
-        #expect(!alarms.contains { ($0.finding.summary + $0.nextStep).split(separator: "take").count > 1 })
+        #expect(
+            !alarms.contains {
+                ($0.finding.summary + installedKinds.nextStep(for: $0.finding)).split(separator: "take").count > 1
+            }
+        )
     }
 
     @Test func `a takeover is announced, and corrects what the old site has sent`() {

@@ -5,7 +5,7 @@ package import StateStore
 /// A server's features, and the schema derived from them.
 package struct Installation: Sendable {
     package let schema: Schema
-    let features: [any NodeFeature]
+    package let features: [any NodeFeature]
     let coordinator: any GroupCoordinator
 
     /// - Parameter features: in the order in which their scheduled work runs within a group.

@@ -90,16 +90,18 @@ enum AlarmRoutes {
         let isWithoutQuorum: Bool
         let channels: [String]
         let runbook: String
+        let kinds: AlarmKinds
 
         init(_ board: AlarmSnapshot, withCleared: Bool) {
             alarms = board.registry.views(at: board.now) { withCleared || $0.isOpen }
             silences = board.registry.silences.filter { $0.endsAt > board.now }
             (isWithoutQuorum, channels, runbook) = (board.isWithoutQuorum, board.channels, board.runbook)
+            kinds = board.kinds
         }
 
         var document: JSONValue {
             JSONValue(members: [
-                "items": .array(alarms.map { $0.document(runbook: runbook, time: AlarmRoutes.text) }),
+                "items": .array(alarms.map { $0.document(runbook: runbook, kinds: kinds, time: AlarmRoutes.text) }),
                 "silences": .array(silences.map(AlarmRoutes.document)),
                 "channels": .array(channels.map { .string($0) }), "noQuorum": .bool(isWithoutQuorum),
             ])
@@ -185,8 +187,9 @@ enum AlarmRoutes {
             comment: try body.string("comment") ?? ""
         )
         // A listed alarm proves its pattern, also one that a process or a later release has named.
-        if let objection = AlarmPattern.objection(to: silence.pattern),
-            try !call.health().board.registry.alarms.contains(where: { $0.finding.matches(silence.pattern) })
+        let board = try call.health().board
+        if let objection = AlarmPattern(board.kinds).objection(to: silence.pattern),
+            !board.registry.alarms.contains(where: { $0.finding.matches(silence.pattern) })
         {
             throw Problem.invalid(objection)
         }

@@ -11,6 +11,7 @@ struct NoticeText {
     let cluster: String
     let node: NodeID
     let runbook: String
+    let kinds: AlarmKinds
     let now: Date
     /// The address of the console.
     var console: String?
@@ -46,7 +47,7 @@ struct NoticeText {
             return ["Cleared: \(alarm.finding.summary)", span]
         }
         return [alarm.finding.summary] + details(of: alarm) + [
-            "Next step: \(alarm.nextStep)", "Since: \(since)\(count)",
+            "Next step: \(kinds.nextStep(for: alarm.finding))", "Since: \(since)\(count)",
             "Runbook: \(runbook)#\(alarm.finding.kind)",
         ]
     }
@@ -65,7 +66,7 @@ struct NoticeText {
     /// CloudEvents 1.0, structured mode.
     var cloudEvent: String {
         let type = single.map { $0.record.isOpen ? "raised" : "cleared" } ?? "summary"
-        let alarms = notice.listed.map { $0.document(runbook: runbook, time: Self.text) }
+        let alarms = notice.listed.map { $0.document(runbook: runbook, kinds: kinds, time: Self.text) }
         let data = JSONValue(members: [
             "title": .string(subject), "text": .string(lines.joined(separator: "\n")),
             "sender": .string("node-\(node)"),
@@ -97,7 +98,7 @@ struct NoticeText {
                 "severity": .string(alarm.finding.severity.name), "cluster": .string(cluster),
             ])
             let annotations = JSONValue(members: [
-                "summary": .string(alarm.finding.summary), "description": .string(alarm.nextStep),
+                "summary": .string(alarm.finding.summary), "description": .string(kinds.nextStep(for: alarm.finding)),
                 "runbook_url": .string("\(runbook)#\(alarm.finding.kind)"),
             ])
             let start = alarm.record.firstSeenAt

@@ -8,11 +8,13 @@ import ProcessKit
 /// Sends notices to the channels of a node. Makes one attempt; when to make another is not decided here.
 package struct Notifier: Sendable {
     package let settings: AlarmSettings
+    private let kinds: AlarmKinds
     private let cluster: String
     private let node: NodeID
 
-    package init(_ settings: AlarmSettings, clusterID: String, node: NodeID) {
+    package init(_ settings: AlarmSettings, kinds: AlarmKinds, clusterID: String, node: NodeID) {
         self.settings = settings
+        self.kinds = kinds
         self.node = node
         cluster = settings.clusterName ?? clusterID
     }
@@ -21,7 +23,7 @@ package struct Notifier: Sendable {
 
     /// Speaks for another cluster with the same settings.
     package func speaking(for clusterID: String?) -> Notifier {
-        clusterID.map { Notifier(settings, clusterID: $0, node: node) } ?? self
+        clusterID.map { Notifier(settings, kinds: kinds, clusterID: $0, node: node) } ?? self
     }
 
     /// Returns when the receiver has accepted the notice; throws within the channel's time-out otherwise.
@@ -33,7 +35,14 @@ package struct Notifier: Sendable {
         guard let (destination, timeout) = settings.channels[notice.channel],
             let route = settings.policy.routes.first(where: { $0.channel == notice.channel })
         else { throw ChannelFailure("node \(node) has no such channel") }
-        var text = NoticeText(notice: notice, cluster: cluster, node: node, runbook: settings.runbook, now: Date())
+        var text = NoticeText(
+            notice: notice,
+            cluster: cluster,
+            node: node,
+            runbook: settings.runbook,
+            kinds: kinds,
+            now: Date()
+        )
         (text.console, text.troubles) = (settings.consoleURL ?? ownURL, troubles)
         let networks = settings.allowedNetworks
         switch destination {

@@ -122,7 +122,7 @@ struct AlarmCoordinator: Sendable {
         let isHeld = self.isHeld
         func maySend(_ alarm: AlarmRecord) -> Bool {
             // A held copy has the ids of its original, whose alarms it must not clear.
-            guard !isHeld || alarm.finding.kind == AlarmKind.held.rawValue else { return false }
+            guard !isHeld || alarm.finding.isOf(.held) else { return false }
             // A cluster that this node is cut off from may have raised it again.
             return alarm.isOpen || !isAlone || picture.hasQuorum == true
                 || shared[alarm.name]?.clearedAt != alarm.clearedAt

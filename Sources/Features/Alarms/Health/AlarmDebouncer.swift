@@ -11,8 +11,11 @@ struct AlarmDebouncer: Sendable {
     private static let refresh: Int64 = 60_000
     private static let longestClearFactor: Int64 = 10
 
+    private let kinds: AlarmKinds
     private var presentSince: [String: WallTime] = [:]
     private var absentSince: [String: WallTime] = [:]
+
+    init(_ kinds: AlarmKinds) { self.kinds = kinds }
 
     /// The changes that bring the `AlarmRegistry` in line with the findings.
     ///
@@ -33,19 +36,17 @@ struct AlarmDebouncer: Sendable {
         for finding in admitted + Self.storm(surplus, beside: open) {
             let since = presentSince[finding.id] ?? now
             present[finding.id] = since
-            let delay = AlarmKind(rawValue: finding.kind).map {
+            let delay = self.kinds[finding.kind].map {
                 max($0.raiseDelay, chores.excuses($0) ? ChoreWatch.longestExcuse : 0)
             }
             let hasLasted = now - since >= delay ?? 0
-            if known[finding.id].map({ Self.isUpdate(finding, to: $0, now) }) ?? hasLasted {
+            if known[finding.id].map({ self.isUpdate(finding, to: $0, now) }) ?? hasLasted {
                 changes.append(.seen(finding))
             }
         }
         var absent: [String: WallTime] = [:]
         for alarm in open where present[alarm.name] == nil && !isUndecided(alarm.finding) {
-            // No node can see whether these problems last: a job, a later drill or a person has to say so.
-            let isReported = [.process, .drillFailed, .workSetAside].contains(AlarmKind(rawValue: alarm.finding.kind))
-            if isReported, alarm.acknowledgedAt == nil { continue }
+            if self.kinds[alarm.finding.kind]?.staysUntilAcknowledged == true, alarm.acknowledgedAt == nil { continue }
             let since = absentSince[alarm.name] ?? now
             absent[alarm.name] = since
             let delay = policy.clearDelaySeconds * 1_000 * max(1, min(alarm.count, Self.longestClearFactor))
@@ -56,12 +57,11 @@ struct AlarmDebouncer: Sendable {
         return changes
     }
 
-    private static func isUpdate(_ finding: Finding, to alarm: AlarmRecord, _ now: WallTime) -> Bool {
+    private func isUpdate(_ finding: Finding, to alarm: AlarmRecord, _ now: WallTime) -> Bool {
         !alarm.isPresent || finding.severity > alarm.finding.severity
             || finding.inhibitedBy != alarm.finding.inhibitedBy
-            // Its number changes only with an upgrade, which is when people read it.
-            || finding.kind == AlarmKind.levelKept.rawValue && finding.summary != alarm.finding.summary
-            || GroupTime(by: now) >= alarm.lastSeenAt.later(by: refresh)
+            || self.kinds[finding.kind]?.followsSummary == true && finding.summary != alarm.finding.summary
+            || GroupTime(by: now) >= alarm.lastSeenAt.later(by: Self.refresh)
     }
 
     /// - Returns: each finding within the limit, once, and how many of each kind are left over.

@@ -14,21 +14,17 @@ package struct AlarmView: Hashable, Sendable {
     }
 
     package var finding: Finding { record.finding }
-    package var nextStep: String {
-        if finding.isDrill { return "Nothing. If the node does not return in time, a real alarm follows." }
-        return AlarmKind(rawValue: finding.kind)?.nextStep ?? "See the runbook."
-    }
 
     /// - Parameters:
     ///   - runbook: where the runbook is.
     ///   - text: writes a time as RFC 3339 does.
-    package func document(runbook: String, time text: (GroupTime) -> String) -> JSONValue {
+    package func document(runbook: String, kinds: AlarmKinds, time text: (GroupTime) -> String) -> JSONValue {
         func time(_ time: GroupTime?) -> JSONValue { time.map { .string(text($0)) } ?? .null }
         let inhibitor: JSONValue = finding.inhibitedBy.map { .string($0) } ?? .null
         return JSONValue(members: [
             "id": .string(record.name), "kind": .string(finding.kind), "source": .string(finding.source),
             "severity": .string(finding.severity.name), "state": .string(state.rawValue),
-            "summary": .string(finding.summary), "nextStep": .string(nextStep),
+            "summary": .string(finding.summary), "nextStep": .string(kinds.nextStep(for: finding)),
             "runbook": .string("\(runbook)#\(finding.kind)"), "present": .bool(record.isPresent),
             "count": .int(record.count), "noQuorum": .bool(record.isWithoutQuorum), "inhibitedBy": inhibitor,
             "firstSeen": time(record.firstSeenAt), "lastSeen": time(record.lastSeenAt),

@@ -4,49 +4,41 @@ import Suggestions
 /// Tells the patterns of channels and silences that no alarm can match.
 ///
 /// A process names its alarm freely, so any word could be a source. Such a name counts only as `process:NAME`.
-package enum AlarmPattern {
-    /// In a form, `#` stands for a number and a final `?` for any name.
-    private static let machineSources = [
-        "node-#", "node-#-drill", "objects-node-#", "cluster", "runners", "lake", "bucket", "task-mail", "ca",
-        "secrets-key", "backup-key",
-    ]
-    private static let forms: [String] = {
-        let sources = Set(AlarmKind.allCases.flatMap(Self.sources)).subtracting(["?"]).sorted()
-        let ids = AlarmKind.allCases.flatMap { kind in Self.sources(of: kind).map { "\(kind.rawValue):\($0)" } }
-        return AlarmKind.allCases.map(\.rawValue) + sources + ids
-    }()
+package struct AlarmPattern {
+    private let kinds: AlarmKinds
+    /// The sources of the kinds that have no form of their own. Advice names the first.
+    private let machineSources: [String]
 
-    private static func sources(of kind: AlarmKind) -> [String] {
-        switch kind {
-        case .process, .settingsDiffer, .retentionUnknown: ["?"]
-        case .runFailed, .runsSkipped, .runOverdue, .runSlow, .runsWaiting, .deadLetters: ["schedule-?"]
-        case .schedulesOverdue, .runsMissed: ["schedules"]
-        case .incidents, .timersOverdue: ["engine"]
-        case .jobsUnattended: ["job-?"]
-        case .subscriptionLag, .subscriptionFailing: ["subscription-?"]
-        case .channelFailing: ["channel-?"]
-        case .drillFailed: ["drill-?"]
-        case .siteLost: ["site-?"]
-        case .linkDown: ["link-#-#"]
-        case .noLeader: ["group-#"]
-        default: machineSources
-        }
+    package init(_ kinds: AlarmKinds) {
+        self.kinds = kinds
+        self.machineSources = ["node-#", "cluster"] + kinds.all.flatMap(\.parts)
     }
 
+    /// In a form, `#` stands for a number and a final `?` for any name.
+    private var forms: [String] {
+        let all = self.kinds.all
+        let sources = Set(all.flatMap(self.sources)).subtracting(["?"]).sorted()
+        let ids = all.flatMap { kind in self.sources(of: kind).map { "\(kind.name):\($0)" } }
+        return all.map(\.name) + sources + ids
+    }
+
+    private func sources(of kind: AlarmKind) -> [String] { kind.source.map { [$0] } ?? self.machineSources }
+
     /// Why the pattern matches no alarm, with the remedy; nil if it can match one.
-    package static func objection(to pattern: String) -> String? {
+    package func objection(to pattern: String) -> String? {
         let isOpen = pattern.last == "*"
         let fixed = isOpen ? pattern.dropLast() : pattern[...]
         if Finding.isPattern(pattern), forms.contains(where: { fits(fixed, $0, isOpen: isOpen) }) { return nil }
         return "'\(pattern.prefix(130))' names no kind, source or id of an alarm. \(advice(for: fixed, isOpen: isOpen))"
     }
 
-    private static func advice(for text: Substring, isOpen: Bool) -> String {
+    private func advice(for text: Substring, isOpen: Bool) -> String {
         let parts = text.split(separator: ":", maxSplits: 1, omittingEmptySubsequences: false).map(String.init)
-        if parts.count == 2, let kind = AlarmKind(rawValue: parts[0]) {
+        if parts.count == 2, let kind = self.kinds[parts[0]] {
             let source = sources(of: kind)[0].replacing("#", with: "NUMBER").replacing("?", with: "NAME")
-            return "Write it like '\(kind.rawValue):\(source)', as 'thalweg alarms' shows it"
+            return "Write it like '\(kind.name):\(source)', as 'thalweg alarms' shows it"
         }
+        let forms = self.forms
         var names = forms.filter { !$0.contains { "#?:".contains($0) } }
         if isOpen, parts.count == 1 {
             // What stands before a hyphen, as in `backup-*`.
@@ -60,7 +52,7 @@ package enum AlarmPattern {
     }
 
     /// - Parameter isOpen: whether the text need only be the form's beginning.
-    private static func fits(_ text: Substring, _ form: String, isOpen: Bool) -> Bool {
+    private func fits(_ text: Substring, _ form: String, isOpen: Bool) -> Bool {
         var rest = text
         for symbol in form {
             guard let next = rest.first else { return isOpen }
@@ -77,7 +69,8 @@ package enum AlarmPattern {
 
 extension AlarmRoute {
     /// Why the channel may miss the alarms that it is meant for; nil if each of its patterns can match.
-    package var objection: String? {
-        patterns.lazy.compactMap(AlarmPattern.objection).first.map { "In 'match' of the channel '\(channel)', \($0)" }
+    package func objection(among kinds: AlarmKinds) -> String? {
+        let first = self.patterns.lazy.compactMap(AlarmPattern(kinds).objection).first
+        return first.map { "In 'match' of the channel '\(self.channel)', \($0)" }
     }
 }

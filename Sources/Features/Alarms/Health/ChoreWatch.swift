@@ -50,10 +50,10 @@ struct ChoreWatch: Sendable {
     }
 
     func excuses(_ kind: AlarmKind) -> Bool {
-        switch kind {
-        case .settingsDiffer, .channelsDiffer, .featureLevel, .levelKept, .runnerOutdated, .replicaLag: last != nil
-        case .quorumLost, .noLeader: isPausing
-        default: false
+        switch kind.excuse {
+        case .chore: last != nil
+        case .pause: isPausing
+        case nil: false
         }
     }
 }

@@ -9,18 +9,18 @@ extension ClusterChecks {
     func isOutOfSight(_ finding: Finding, shared: AlarmRegistry) -> Bool {
         // A majority may still see what a minority does not.
         if picture.hasQuorum != true, shared[finding.id]?.isOpen == true { return true }
-        switch AlarmKind(rawValue: finding.kind) {
-        case .quorumLost:
+        switch finding.kind {
+        case AlarmKind.quorumLost.name:
             return registry[finding.id]?.acknowledgedAt == nil && isReporterSilent(finding)
-        case .siteLost:
+        case AlarmKind.siteLost.name:
             let nodes = picture.nodes.filter { $0.member.site.map { "site-\($0)" } == finding.source }
             return nodes.contains { $0.liveness == .unknown }
                 && !nodes.contains { $0.liveness == .up || $0.liveness == .unreachable }
-        case .noLeader:
+        case AlarmKind.noLeader.name:
             return picture.leaderlessGroups.contains { "group-\($0)" == finding.source }
-        case .singleCopy:
+        case AlarmKind.singleCopy.name:
             return picture.nodes.contains { $0.liveness == .unknown }
-        case .backupOld where finding.source == "cluster":
+        case AlarmKind.backupOld.name where finding.source == "cluster":
             return picture.nodes.contains { $0.heartbeat == nil }
                 && picture.nodes.allSatisfy { $0.heartbeat?.backupAgeSeconds == nil }
         default: return false
@@ -30,7 +30,7 @@ extension ClusterChecks {
     /// Whether an alarm that has no finding now still explains others. One node's lost quorum explains nothing to a
     /// majority that does not hear that node.
     func isInhibiting(_ cause: AlarmRecord) -> Bool {
-        cause.isOpen && !(cause.finding.kind == AlarmKind.quorumLost.rawValue && isReporterSilent(cause.finding))
+        cause.isOpen && !(cause.finding.isOf(.quorumLost) && isReporterSilent(cause.finding))
     }
 
     /// All nodes share a hold, so only the first of them notifies.

@@ -28,9 +28,9 @@ struct ClusterChecks {
         let backup = backup
         let reported = picture.nodes.flatMap { $0.heartbeat?.findings ?? [] }.map { finding in
             var finding = finding
-            if finding.kind == AlarmKind.backupOld.rawValue { finding.inhibitedBy = backup.first?.id }
-            if finding.kind == AlarmKind.held.rawValue { finding.inhibitedBy = hold(explaining: finding) }
-            return finding.kind == AlarmKind.backupLogOld.rawValue ? inhibited(finding) : finding
+            if finding.isOf(.backupOld) { finding.inhibitedBy = backup.first?.id }
+            if finding.isOf(.held) { finding.inhibitedBy = hold(explaining: finding) }
+            return finding.isOf(.backupLogOld) ? inhibited(finding) : finding
         }
         return Array(
             [quorum, absences, consequences, brokenLinks, lags, differences, backup, incidents, reported].joined()
@@ -40,8 +40,8 @@ struct ClusterChecks {
     /// Whether it is unknown if the problem is over, because the affected node is not responding.
     func isUndecided(_ finding: Finding) -> Bool {
         guard let entry = picture.nodes.first(where: { $0.node.source == finding.source }) else { return false }
-        if finding.kind == AlarmKind.replicaLag.rawValue { return verdict[entry.node]?.condition != .healthy }
-        let isAbsence = [AlarmKind.nodeDown.rawValue, AlarmKind.nodeAway.rawValue].contains(finding.kind)
+        if finding.isOf(.replicaLag) { return verdict[entry.node]?.condition != .healthy }
+        let isAbsence = finding.isOf(.nodeDown) || finding.isOf(.nodeAway)
         return isAbsence ? entry.liveness == .unknown || entry.liveness.isDown : entry.heartbeat == nil
     }
 

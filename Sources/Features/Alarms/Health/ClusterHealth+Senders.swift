@@ -24,6 +24,6 @@ extension Heartbeat {
     /// Whether the node has the channel, and has not failed to deliver what is pending.
     func reaches(_ route: AlarmRoute) -> Bool {
         channels.contains(route.channel)
-            && !findings.contains { $0.kind == AlarmKind.channelFailing.rawValue && $0.id == route.failure("").id }
+            && !findings.contains { $0.isOf(.channelFailing) && $0.id == route.failure("").id }
     }
 }

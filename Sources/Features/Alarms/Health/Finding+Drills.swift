@@ -14,5 +14,5 @@ extension Finding {
     }
 
     /// Whether a drill has caused it on purpose.
-    package var isDrill: Bool { kind == AlarmKind.nodeDown.rawValue && source.hasSuffix(Self.drillSuffix) }
+    package var isDrill: Bool { isOf(.nodeDown) && source.hasSuffix(Self.drillSuffix) }
 }

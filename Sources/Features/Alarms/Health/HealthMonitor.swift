@@ -50,7 +50,7 @@ package struct HealthMonitor: Sendable {
     private var watchdog = DiskWatchdog()
     private var chores = ChoreWatch()
     private var standstills = StandstillDetector()
-    private var debouncer = AlarmDebouncer()
+    private var debouncer: AlarmDebouncer
     private var keeper = AlarmCoordinator()
     private var lastTick: WallTime
     /// Milliseconds up to the last tick, without pauses.
@@ -63,9 +63,10 @@ package struct HealthMonitor: Sendable {
     private var mayLead = true
 
     /// - Parameter now: here and everywhere by a clock that never jumps.
-    package init(node: NodeID, policy: AlarmPolicy, now: WallTime) {
+    package init(node: NodeID, kinds: AlarmKinds, policy: AlarmPolicy, now: WallTime) {
         picture = ClusterHealth(observer: node)
         verdict = HealthVerdict(picture)
+        debouncer = AlarmDebouncer(kinds)
         lastTick = now
         setPolicy(policy)
     }

@@ -74,7 +74,7 @@ package struct HealthVerdict: Sendable {
     init(_ picture: ClusterHealth, earlierCommits: [GroupID: LogIndex] = [:], standstills: [GroupID: String] = [:]) {
         (leads, self.standstills) = (picture.leads, standstills)
         let findings = picture.nodes.flatMap { $0.heartbeat?.findings ?? [] }
-        hold = findings.first { $0.kind == AlarmKind.held.rawValue }?.summary
+        hold = findings.first { $0.isOf(.held) }?.summary
         members = picture.nodes.map { Member($0.node) }
         let groups = picture.groups.keys.sorted()
         let hasQuorum = picture.hasQuorum == true
@@ -165,9 +165,9 @@ package struct HealthVerdict: Sendable {
             member.note(.behind, in: replica.group, text)
         }
         member.hasStorageTrouble = heartbeat.hasStorageTrouble
-        member.hasOtherHistory = heartbeat.findings.contains { $0.kind == AlarmKind.otherHistory.rawValue }
+        member.hasOtherHistory = heartbeat.findings.contains { $0.isOf(.otherHistory) }
         if heartbeat.storesNoEntries { member.note(.behind, "stores no entries: its disk is nearly full") }
-        if heartbeat.findings.contains(where: { $0.kind == AlarmKind.replicaLag.rawValue }) {
+        if heartbeat.findings.contains(where: { $0.isOf(.replicaLag) }) {
             member.note(.behind, "lacks the content of some objects")
         }
     }

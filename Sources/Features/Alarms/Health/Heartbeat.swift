@@ -67,8 +67,8 @@ package struct Heartbeat: Hashable, Sendable {
 
     /// Whether what the node stores cannot be relied on.
     var hasStorageTrouble: Bool {
-        let kinds: [AlarmKind?] = [.diskStalled, .diskSpace, .stateMismatch, .oldCopy, .fileDamage]
-        return findings.contains { $0.severity == .critical && kinds.contains(AlarmKind(rawValue: $0.kind)) }
+        let kinds: [AlarmKind] = [.diskStalled, .diskSpace, .stateMismatch, .oldCopy, .fileDamage]
+        return findings.contains { $0.severity == .critical && kinds.contains(where: $0.isOf) }
     }
 }
 

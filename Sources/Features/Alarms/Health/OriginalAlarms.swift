@@ -56,7 +56,7 @@ package struct OriginalAlarms: Sendable {
 
     /// Whether it tells of the original's own end, and so never holds for the copy.
     private static func isOfEnd(_ alarm: AlarmRecord) -> Bool {
-        [.quorumLost, .nodeDown].contains(AlarmKind(rawValue: alarm.finding.kind))
+        alarm.finding.isOf(.quorumLost) || alarm.finding.isOf(.nodeDown)
     }
 
     package func notices(for route: AlarmRoute) -> [AlarmNotice] {

@@ -52,11 +52,11 @@ extension Heartbeat {
 
     var storesNoEntries: Bool {
         findings.contains {
-            $0.kind == AlarmKind.diskSpace.rawValue && $0.summary.hasSuffix("\(Self.replicationStop).")
+            $0.isOf(.diskSpace) && $0.summary.hasSuffix("\(Self.replicationStop).")
         }
     }
 
     fileprivate func has(_ kind: AlarmKind) -> Bool {
-        findings.contains { $0.kind == kind.rawValue && $0.severity == .critical }
+        findings.contains { $0.isOf(kind) && $0.severity == .critical }
     }
 }

@@ -52,7 +52,7 @@ package struct StopCheck: Sendable {
     }
 
     private func mayLead(_ heartbeat: Heartbeat?) -> Bool {
-        heartbeat?.findings.contains { $0.kind == AlarmKind.clockSkew.rawValue } == false
+        heartbeat?.findings.contains { $0.isOf(.clockSkew) } == false
     }
 
     /// Why a voter cannot be counted on; nil if it can.

@@ -10,16 +10,9 @@ package struct AlarmSnapshot: Sendable {
     package var isWithoutQuorum: Bool
     package var now: GroupTime
     package var runbook: String
+    package var kinds: AlarmKinds
     /// The names of the node's channels.
     package var channels: [String]
-
-    package init(registry: AlarmRegistry, isWithoutQuorum: Bool, now: GroupTime, runbook: String, channels: [String]) {
-        self.registry = registry
-        self.isWithoutQuorum = isWithoutQuorum
-        self.now = now
-        self.runbook = runbook
-        self.channels = channels
-    }
 }
 
 /// Reports which nodes are up and which alarms are open. Reading needs neither a quorum nor a disk.

@@ -68,7 +68,7 @@ struct HealthMetrics {
         for alarm in board.registry.views(at: board.now, where: { $0.isOpen }) {
             let (finding, state) = (alarm.finding, alarm.state.rawValue)
             // A kind of a later release might name a tenant.
-            let isHidden = hasTenants && AlarmKind(rawValue: finding.kind)?.namesTenant != false
+            let isHidden = hasTenants && board.kinds[finding.kind]?.namesTenant != false
             let source = isHidden ? Self.anyName : finding.source
             guard written.insert([finding.kind, source, finding.severity.name, state]).inserted else { continue }
             sample(1, ["kind": finding.kind, "source": source, "severity": finding.severity.name, "state": state])
@@ -137,26 +137,5 @@ struct HealthMetrics {
         guard let value else { return }
         let pairs = labels.map { "\($0.key)=\"\(NodeMetrics.escaped($0.value))\"" }.joined(separator: ",")
         text += pairs.isEmpty ? "\(name) \(value)\n" : "\(name){\(pairs)} \(value)\n"
-    }
-}
-
-extension AlarmKind {
-    /// Whether the alarm's source names a tenant, or something that a tenant has named.
-    fileprivate var namesTenant: Bool {
-        switch self {
-        case .recoveryKitStale, .shareUnavailable, .groupsAdded: false
-        case .process, .taskMail, .jobsUnattended, .runFailed, .subscriptionLag, .subscriptionFailing: true
-        case .runsSkipped, .runOverdue, .runSlow, .runsWaiting, .deadLetters: true
-        case .held, .holdUnsaved, .homeMoved, .drillFailed: false
-        case .nodeDown, .nodeAway, .linkDown, .siteLost, .quorumLost, .noLeader, .singleCopy, .replicaLag: false
-        case .oldCopy, .takeover, .workSetAside, .backupsGone, .otherHistory: false
-        case .diskStalled, .diskSpace, .memoryHigh, .clockSkew, .certificateExpiry, .stateMismatch, .fileDamage: false
-        case .clockJump, .levelKept, .directoryFailing: false
-        case .runnerOutdated: true
-        case .featureLevel, .backupOld, .backupLogOld, .incidents, .timersOverdue, .schedulesOverdue, .runsMissed: false
-        case .settingsDiffer, .settingsUnusable, .retentionUnknown: false
-        case .backupUnrestorable, .channelFailing, .channelsDiffer, .alarmStorm, .lakeStalled, .objectStore, .test:
-            false
-        }
     }
 }

@@ -33,6 +33,7 @@ final class HealthRunner: Sendable {
     let drills = Mutex<[NodeID: ContinuousClock.Instant]>([:])
     let chore = Mutex<Chore?>(nil)
     let base: NodeContext
+    let kinds: AlarmKinds
     private let notifier: Mutex<Notifier>
     /// The last heartbeat of each peer since the last tick: the transport's thread never waits for a tick to end.
     private let arrived = Mutex<[NodeID: (heartbeat: Heartbeat, time: WallTime)]>([:])
@@ -40,10 +41,14 @@ final class HealthRunner: Sendable {
 
     /// - Throws: if the settings for alarms cannot be used.
     init(_ base: NodeContext) throws {
-        let notifier = try Self.loadNotifier(base)
+        let kinds = base.configuration.installation.alarmKinds
+        let notifier = try Self.loadNotifier(base, kinds)
         self.base = base
+        self.kinds = kinds
         self.notifier = Mutex(notifier)
-        monitor = Mutex(HealthMonitor(node: base.node, policy: notifier.settings.policy, now: base.clock.unshifted))
+        monitor = Mutex(
+            HealthMonitor(node: base.node, kinds: kinds, policy: notifier.settings.policy, now: base.clock.unshifted)
+        )
     }
 
     /// Never ahead and never moved, unlike the time of the groups.
@@ -57,25 +62,25 @@ final class HealthRunner: Sendable {
         monitor.withLock { monitor in
             correction.store(wanted, ordering: .relaxed)
             let memory = monitor.memory
-            monitor = HealthMonitor(node: base.node, policy: policy, now: now)
+            monitor = HealthMonitor(node: base.node, kinds: kinds, policy: policy, now: now)
             monitor.resume(with: memory)
         }
         base.setDiskStalled(false)
     }
 
-    private static func loadNotifier(_ base: NodeContext) throws -> Notifier {
+    private static func loadNotifier(_ base: NodeContext, _ kinds: AlarmKinds) throws -> Notifier {
         let settings = try base.configuration.options[AlarmOptions.self]?.settings() ?? AlarmSettings()
         // Not an error: the settings may be from a release that accepted it.
-        for objection in settings.policy.routes.compactMap(\.objection) {
+        for objection in settings.policy.routes.compactMap({ $0.objection(among: kinds) }) {
             base.logger.warning("a channel may miss alarms", metadata: ["error": "\(objection)"])
         }
-        return Notifier(settings, clusterID: base.folder.identity.clusterID, node: base.node)
+        return Notifier(settings, kinds: kinds, clusterID: base.folder.identity.clusterID, node: base.node)
     }
 
     func reloadSettings() {
         guard base.configuration.options[AlarmOptions.self]?.alarms != nil else { return }
         do {
-            let loaded = try Self.loadNotifier(base)
+            let loaded = try Self.loadNotifier(base, kinds)
             notifier.withLock { $0 = loaded }
             monitor.withLock { $0.setPolicy(loaded.settings.policy) }
             base.logger.notice("reloaded the settings for alarms")
@@ -109,6 +114,7 @@ final class HealthRunner: Sendable {
             isWithoutQuorum: own != nil || isAlone,
             now: GroupTime(by: now),
             runbook: settings.runbook,
+            kinds: kinds,
             channels: settings.policy.routes.map { $0.channel }
         )
     }

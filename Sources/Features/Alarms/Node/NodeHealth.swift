@@ -80,7 +80,8 @@ struct NodeHealth: HealthGateway {
         }
         let error = await runner.send(.test(channel: channel, node: picture.observer, at: board.now))
         if let error { return .impossible(reason: "the notification was not delivered: \(error)") }
-        guard let objection = runner.routes.first(where: { $0.channel == channel })?.objection else { return .done }
+        let route = runner.routes.first { $0.channel == channel }
+        guard let objection = route?.objection(among: runner.kinds) else { return .done }
         return .impossible(reason: "the notification was delivered, but the channel may miss alarms. \(objection)")
     }
 }

@@ -17,7 +17,7 @@ struct TroubleFinder: Sendable {
     /// By the names of the alarms.
     func troubles(of notice: AlarmNotice) async -> [String: [RunTrouble]] {
         let kinds: [AlarmKind] = [.runFailed, .runsMissed, .incidents, .process]
-        let alarms = notice.listed.filter { $0.record.isOpen && kinds.map(\.rawValue).contains($0.finding.kind) }
+        let alarms = notice.listed.filter { $0.record.isOpen && kinds.contains(where: $0.finding.isOf) }
         guard !alarms.isEmpty else { return [:] }
         let (results, sink) = AsyncStream.makeStream(of: (String, [RunTrouble]).self)
         // Not a task group, which would wait for a search that ignores its cancellation.
@@ -43,12 +43,12 @@ struct TroubleFinder: Sendable {
         // An alarm has no field for its instance, so the console finds it in the same way.
         let named = alarm.finding.summary.firstMatch(of: #/(?:^Instance|: instance) ([0-9]+) /#)
             .flatMap { Int64($0.1) }.map { Key($0) }
-        switch AlarmKind(rawValue: alarm.finding.kind) {
-        case .runsMissed: return try await lostRuns(since: alarm.lastSeenAt + -3_600_000, limit: limit)
-        case .incidents: return try await incidents(under: nil, limit: limit)
+        switch alarm.finding.kind {
+        case AlarmKind.runsMissed.name: return try await lostRuns(since: alarm.lastSeenAt + -3_600_000, limit: limit)
+        case AlarmKind.incidents.name: return try await incidents(under: nil, limit: limit)
         default:
             guard let named else { return [] }
-            let isFailure = alarm.finding.kind == AlarmKind.runFailed.rawValue
+            let isFailure = alarm.finding.isOf(.runFailed)
             let found = isFailure ? try? await incidents(under: named, limit: limit) : nil
             return found?.isEmpty == false ? found ?? [] : [RunTrouble("", because: "", instance: named.rawValue)]
         }

@@ -1,3 +1,4 @@
+import AlarmsFeature
 import Authentication
 import Health
 import JSON
@@ -13,7 +14,8 @@ enum ChannelPatterns {
     )
 
     static func refused(in channel: JSONValue) -> [String] {
-        (channel["match"].arrayValue ?? []).compactMap(\.stringValue).filter { AlarmPattern.objection(to: $0) != nil }
+        let check = AlarmPattern(ServerProduct.current.installation().alarmKinds)
+        return (channel["match"].arrayValue ?? []).compactMap(\.stringValue).filter { check.objection(to: $0) != nil }
     }
 
     /// The channels of the cluster's settings in a data folder, and of the file that the node's options name.

@@ -98,7 +98,7 @@ final class RestartAgent: NodeService {
             let isKept = node.groups.cluster.view.withLock { $0.keepsLevel }
             let finding = isKept ? AlarmKind.levelKept.finding(.warning, "cluster", text) : nil
             let health = services.withLock { $0.health }
-            health?.report(finding, by: AlarmKind.levelKept.rawValue)
+            health?.report(finding, by: AlarmKind.levelKept.name)
             // The record outlasts this process, and an earlier release writes it too.
             drills = (try? await OpenDrill.all(node.queries, .stale)) ?? drills
             let now = node.clock.date.rawValue

@@ -74,7 +74,7 @@ final class TaskMailer: NodeService {
         )
         func report(_ text: String?) {
             let finding = text.map { AlarmKind.taskMail.finding(.warning, "task-mail", $0) }
-            services[(any HealthGateway).self]?.report(finding, by: AlarmKind.taskMail.rawValue)
+            services[(any HealthGateway).self]?.report(finding, by: AlarmKind.taskMail.name)
         }
         defer { report(nil) }
         while !Task.isCancelled {

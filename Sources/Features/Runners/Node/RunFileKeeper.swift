@@ -36,7 +36,7 @@ final class RunFileKeeper: NodeService {
         while (try? await Task.sleep(for: .seconds(2))) != nil {
             let start = ContinuousClock.now
             // An upgrade ends this finding, which must not outlast it.
-            guard start >= due || reported.contains(where: { $0.kind == AlarmKind.runnerOutdated.rawValue }) else {
+            guard start >= due || reported.contains(where: { $0.isOf(.runnerOutdated) }) else {
                 continue
             }
             let isLeader = node.groups.views.contains { $0.group == ObjectUpkeep.home && $0.view.isLeader }

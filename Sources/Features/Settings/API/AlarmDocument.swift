@@ -1,8 +1,10 @@
+import AlarmsFeature
 import Authentication
 import Channels
 import HTTPAPI
 import Health
 import JSON
+import Node
 import SettingLayers
 
 /// The setting `alarms`, opened to show its channels or to edit one. All else in it stays as it is.
@@ -36,7 +38,7 @@ struct AlarmDocument {
     private var channels: [JSONObject] { object["channels"]?.arrayValue?.compactMap(\.objectValue) ?? [] }
 
     /// The channels of the cluster and of all sites, without their credentials.
-    static func shownChannels(in stored: StoredSettings, _ call: Call) -> [JSONValue] {
+    static func shownChannels(in stored: StoredSettings, kinds: AlarmKinds, _ call: Call) -> [JSONValue] {
         stored.entries.filter { $0.name == setting }.flatMap { entry -> [JSONValue] in
             // A node that lacks the key reports that as its problem.
             let channels = (try? AlarmDocument(entry, call))?.channels ?? []
@@ -48,7 +50,7 @@ struct AlarmDocument {
                 if let site = entry.site { shown.set("site", .string(site)) }
                 if let host = host(of: channel) { shown.set("host", .string(host)) }
                 let patterns = channel["match"]?.arrayValue?.compactMap(\.stringValue) ?? []
-                if let objection = patterns.lazy.compactMap(AlarmPattern.objection).first {
+                if let objection = patterns.lazy.compactMap(AlarmPattern(kinds).objection).first {
                     shown.set("problem", .string(objection))
                 }
                 return .object(shown)
@@ -73,7 +75,7 @@ struct AlarmDocument {
     /// Adds the channel if it is new.
     ///
     /// - Parameter changes: null removes a property.
-    mutating func change(_ name: String, by changes: JSONObject) throws {
+    mutating func change(_ name: String, by changes: JSONObject, kinds: AlarmKinds) throws {
         var all = channels
         let place = all.firstIndex { $0["name"]?.stringValue == name } ?? all.count
         if place == all.count { all.append(JSONObject()) }
@@ -105,17 +107,21 @@ struct AlarmDocument {
         } catch {
             throw Problem.invalid("\(error)".replacing("channel \(place + 1)", with: "the channel"))
         }
-        try Self.checkPatterns(in: text, of: name)
+        try Self.checkPatterns(in: text, of: name, kinds: kinds)
     }
 
     /// A node opens stored settings without this check, so that those of earlier releases stay in force.
     ///
     /// - Parameter channel: the only one to check, so that another's mistake does not block its change.
-    static func checkPatterns(in text: String, of channel: String? = nil) throws {
+    static func checkPatterns(in text: String, of channel: String? = nil, kinds: AlarmKinds) throws {
         // The nodes report other mistakes when they try the setting.
         let routes = (try? AlarmSettings(parsing: Array(text.utf8)))?.policy.routes ?? []
         for route in routes where route.channel == channel ?? route.channel {
-            if let objection = route.objection { throw Problem.invalid(objection) }
+            if let objection = route.objection(among: kinds) { throw Problem.invalid(objection) }
         }
     }
+}
+
+extension SettingsKeeper {
+    var alarmKinds: AlarmKinds { node.configuration.installation.alarmKinds }
 }

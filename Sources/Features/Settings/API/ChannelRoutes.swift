@@ -42,7 +42,11 @@ enum ChannelRoutes {
             )
         }
         var document = try AlarmDocument(entry, call)
-        if let changes { try document.change(name, by: changes) } else { try document.remove(name) }
+        if let changes {
+            try document.change(name, by: changes, kinds: keeper.alarmKinds)
+        } else {
+            try document.remove(name)
+        }
         let change = try SettingsChange(AlarmDocument.setting, to: document.text, site: site, call, keeper.local.layers)
         let notes = try await SettingsRoutes.apply(change, to: current, call, isTrial: false)
         return try await SettingsRoutes.overview(call, notes)

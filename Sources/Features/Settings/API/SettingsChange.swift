@@ -27,7 +27,9 @@ struct SettingsChange {
         for item in try body.objects("set", limit: Self.listLimit) ?? [] {
             let (name, value) = (try item.requiredString("name"), try item.string("value") ?? "")
             try add(name, value, call)
-            if name == AlarmDocument.setting { try AlarmDocument.checkPatterns(in: value) }
+            if name == AlarmDocument.setting {
+                try AlarmDocument.checkPatterns(in: value, kinds: SettingsRoutes.keeper(of: call).alarmKinds)
+            }
         }
         guard !entries.isEmpty || !removed.isEmpty else {
             throw Problem.invalid("The change is empty. Give it a list 'set' or 'unset'")

@@ -187,7 +187,7 @@ enum SettingsRoutes {
         var result = notes?.object ?? JSONObject()
         result.set("items", .array(items))
         result.set("nodes", .array(nodes))
-        result.set("alarmChannels", .array(AlarmDocument.shownChannels(in: stored, call)))
+        result.set("alarmChannels", .array(AlarmDocument.shownChannels(in: stored, kinds: keeper.alarmKinds, call)))
         return .json(.object(result))
     }
 

@@ -60,6 +60,6 @@ struct LagMonitor {
         let tenant = row.address.tenantID == defaultTenantID ? "" : "\(row.address.tenantID)."
         let name = tenant + row.address.name
         let finding = text.map { kind.finding(.warning, "subscription-\(name)", "Subscription '\(name)': \($0)") }
-        context.services[(any HealthGateway).self]?.report(finding, by: "\(kind.rawValue) \(row.key)")
+        context.services[(any HealthGateway).self]?.report(finding, by: "\(kind.name) \(row.key)")
     }
 }

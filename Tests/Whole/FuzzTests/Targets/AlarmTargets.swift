@@ -27,7 +27,7 @@ extension FuzzTarget {
             guard let heartbeat = try? Heartbeat(from: &reader) else { return nil }
             var facts = NodeFacts()
             facts.members = [1, 2].map { NodeFacts.Member(node: NodeID($0), isVoter: true) }
-            var monitor = HealthMonitor(node: NodeID(1), policy: AlarmPolicy(), now: 0)
+            var monitor = HealthMonitor(node: NodeID(1), kinds: AlarmKinds(), policy: AlarmPolicy(), now: 0)
             for now in (1...20).map({ WallTime($0 * 300) }) {
                 monitor.receive(heartbeat, from: NodeID(2), now: now)
                 _ = monitor.tick(facts, shared: SharedAlarms(registry: AlarmRegistry(), isCurrent: false), now: now)

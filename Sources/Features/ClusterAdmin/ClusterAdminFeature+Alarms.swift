@@ -1,0 +1,12 @@
+package import Health
+
+extension ClusterAdminFeature: RaisesAlarms {
+    package var alarms: [AlarmKind] { [.groupsAdded] }
+}
+
+extension AlarmKind {
+    static let groupsAdded = AlarmKind(
+        "groups-added",
+        nextStep: "Nothing. 'thalweg cluster plan' shows how the work moves to the other nodes."
+    )
+}
