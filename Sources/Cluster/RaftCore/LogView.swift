@@ -24,7 +24,6 @@ struct LogView {
     /// The highest entry the state machine acknowledged.
     private(set) var applied: LogIndex
     var fault: RaftFault?
-    var plantedDefects: PlantedDefects = []
 
     private let maxApplyingBytes: Int
     private var applyingBytes = 0
@@ -161,7 +160,7 @@ struct LogView {
     /// touched, so a delayed short request cannot truncate later ones.
     private mutating func firstNew(in entries: [LogEntry]) -> Int? {
         guard let first = entries.first else { return nil }
-        if first.index > self.lastIndex || self.plantedDefects.contains(.truncatesOnMatch) { return 0 }
+        if first.index > self.lastIndex { return 0 }
         for position in entries.indices where !self.matches(entries[position].id) {
             return position
         }
@@ -225,9 +224,7 @@ struct LogView {
 
     mutating func acceptUnstable() { self.unstable.acceptInProgress() }
 
-    mutating func stable(to id: EntryID, ignoringTerm: Bool = false) {
-        self.unstable.stable(to: id, ignoringTerm: ignoringTerm)
-    }
+    mutating func stable(to id: EntryID) { self.unstable.stable(to: id) }
 
     mutating func stableSnapshot(at index: LogIndex) { self.unstable.stableSnapshot(at: index) }
 }

@@ -8,7 +8,6 @@ struct ProgressTracker: Sendable {
     /// The responses in the current election, in order of arrival.
     private(set) var votes: [(node: NodeID, isGranted: Bool)] = []
     let emptyWindow: InflightWindow
-    var plantedDefects: PlantedDefects = []
 
     init(_ configuration: ClusterConfiguration, nextIndex: LogIndex, window: InflightWindow) {
         self.configuration = configuration
@@ -30,25 +29,7 @@ struct ProgressTracker: Sendable {
 
     subscript(node: NodeID) -> PeerProgress? { self.peers.first { $0.id == node } }
 
-    var quorum: JointQuorum {
-        self.plantedDefects.isEmpty ? self.configuration.quorum : self.defectiveQuorum
-    }
-
-    private var defectiveQuorum: JointQuorum {
-        let configuration = self.configuration
-        let isJoint = configuration.isJoint
-        if self.plantedDefects.contains(.jointQuorumOfUnion), isJoint {
-            return JointQuorum(incoming: configuration.allVoters)
-        }
-        if self.plantedDefects.contains(.jointQuorumOfIncomingHalf), isJoint {
-            return JointQuorum(incoming: configuration.voters)
-        }
-        if self.plantedDefects.contains(.learnersInQuorum) {
-            let voters = NodeSet.union(configuration.voters, configuration.learners)
-            return JointQuorum(incoming: voters, outgoing: configuration.votersOutgoing)
-        }
-        return configuration.quorum
-    }
+    var quorum: JointQuorum { self.configuration.quorum }
 
     /// The highest index a quorum has acknowledged.
     var committed: LogIndex {

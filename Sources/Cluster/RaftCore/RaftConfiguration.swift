@@ -87,9 +87,6 @@ package struct RaftConfiguration: Sendable {
     /// Conformance: forward proposals that arrive as messages to the leader. A server routes them itself.
     package var forwardsProposals: Bool = false
 
-    /// Injected bugs; empty except in the simulator.
-    package var plantedDefects: PlantedDefects = []
-
     package init(id: NodeID, group: GroupID = GroupID(1), incarnation: IncarnationID = IncarnationID(1)) {
         self.id = id
         self.group = group

@@ -6,8 +6,7 @@ extension RaftNode {
     /// terms are committed indirectly, never by counting replicas.
     mutating func advanceCommit() -> Bool {
         let index = self.tracker.committed
-        guard index > self.log.committed else { return false }
-        guard self.log.term(of: index) == self.term || self.has(.commitsEarlierTermsByCounting) else { return false }
+        guard index > self.log.committed, self.log.term(of: index) == self.term else { return false }
         self.log.commit(to: index)
         return true
     }

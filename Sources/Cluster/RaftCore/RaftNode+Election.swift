@@ -123,7 +123,6 @@ extension RaftNode {
 
     /// Whether a log that ends with `other` is at least as up to date as this one (Raft paper, section 5.4.1).
     private mutating func isUpToDate(_ other: EntryID) -> Bool {
-        if self.has(.votesForShorterLogs) { return true }
         let own = self.log.lastEntry()
         return other.term > own.term || (other.term == own.term && other.index >= own.index)
     }
@@ -152,7 +151,7 @@ extension RaftNode {
             self.becomeFollower(term: self.term, leader: nil)
         case .won where expected == .preVote:
             self.standForElection(isTransfer: false)
-        case .won where !self.tracker.isGranted(by: self.id) && !self.has(.leadsBeforeOwnVotePersisted):
+        case .won where !self.tracker.isGranted(by: self.id):
             // The others form a quorum, but this node's own vote is not durable yet. A crash could lose the term while
             // its entries are in flight, and after a restart it could lead the same term with different entries.
             break

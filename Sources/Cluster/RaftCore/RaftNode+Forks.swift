@@ -25,7 +25,7 @@ extension RaftNode {
 
     /// Whether the committed part of this log is known to have another entry in that place.
     mutating func contradicts(_ entry: EntryID) -> Bool {
-        guard entry.index <= self.log.committed, !self.has(.forksIgnored) else { return false }
+        guard entry.index <= self.log.committed else { return false }
         if let term = self.log.term(of: entry.index) { return term != entry.term }
         if let last = self.log.term(of: self.log.firstIndex.previous), entry.term > last { return true }
         return self.timeline.contradicts(entry)
@@ -35,7 +35,7 @@ extension RaftNode {
     ///
     /// - Returns: whether it has. Nothing else may be sent to it then, least of all a snapshot.
     mutating func disowns(_ committed: EntryID?, of position: Int) -> Bool {
-        guard let committed, !self.has(.forksIgnored) else { return false }
+        guard let committed else { return false }
         let peer = self.tracker.peers[position].id
         if committed.index > self.log.committed, !self.log.matches(committed) {
             // A deposed leader may lack what a later one has committed. But then no quorum would be in its term since.

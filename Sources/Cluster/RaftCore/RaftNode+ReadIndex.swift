@@ -66,7 +66,7 @@ extension RaftNode {
 
     private mutating func accept(_ request: ReadRequestID, from requester: NodeID) {
         // Before the first commit of its term a leader may not know what an earlier one committed.
-        guard self.hasCommittedInTerm() || self.has(.readsBeforeCommitInTerm) else {
+        guard self.hasCommittedInTerm() else {
             self.reads.held.append((request, requester))
             return
         }

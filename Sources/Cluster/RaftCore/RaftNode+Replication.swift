@@ -135,8 +135,7 @@ extension RaftNode {
         for position in self.tracker.peers.indices where self.tracker.peers[position].id != self.id {
             let match = self.tracker.peers[position].match
             // More could be committed than the follower holds, so the commit index ends at what it acknowledged.
-            let isCapped = !self.has(.heartbeatsCommitUnmatchedEntries)
-            let commit = isCapped ? min(match, self.log.committed) : self.log.committed
+            let commit = min(match, self.log.committed)
             let heartbeat = Heartbeat(commit: commit, acknowledged: match, readID: readID, offersSleep: offersSleep)
             self.send(.heartbeat(heartbeat), to: self.tracker.peers[position].id)
             self.tracker.peers[position].sentCommit = commit
@@ -176,7 +175,6 @@ extension RaftNode {
             return
         }
         if let last = self.log.append(request) {
-            self.followChangesTooEarly(in: request.entries)
             self.sendAfterPersist(.appendResponse(AppendResponse(index: last)), to: leader)
             return
         }
@@ -190,8 +188,7 @@ extension RaftNode {
 
     mutating func handleHeartbeat(_ heartbeat: Heartbeat, from leader: NodeID) {
         if let entry = heartbeat.disowned { return self.stop(.forked(committed: entry, leader: leader)) }
-        var needed = max(heartbeat.acknowledged, heartbeat.commit)
-        if self.has(.heartbeatsCommitUnmatchedEntries) { needed = min(needed, self.log.lastIndex) }
+        let needed = max(heartbeat.acknowledged, heartbeat.commit)
         if needed > self.log.lastIndex {
             // Within a term, a log never shrinks below what was acknowledged unless the disk lost data. Such a node
             // must never vote or acknowledge again.
@@ -199,7 +196,7 @@ extension RaftNode {
             self.stop(.acknowledgedEntriesLost(acknowledged: needed, lastIndex: self.log.lastIndex))
             return
         }
-        self.log.commit(to: min(needed, heartbeat.commit))
+        self.log.commit(to: heartbeat.commit)
         self.takeOffer(of: heartbeat, from: leader)
         var response = HeartbeatResponse(readID: heartbeat.readID, isAsleep: self.sleepState == .asleep)
         response.committed = self.commit(beyond: heartbeat.acknowledged)

@@ -84,14 +84,12 @@ package struct RaftNode {
         self.electionPriority = configuration.electionPriority
         self.timeline = configuration.timeline
         self.log = LogView(storage: storage, maxApplyingBytes: configuration.maxApplyingBytes)
-        self.log.plantedDefects = configuration.plantedDefects
         let window = InflightWindow(
             maxCount: configuration.maxInflightMessages,
             maxBytes: configuration.maxInflightBytes,
             pace: configuration.pace
         )
         self.tracker = ProgressTracker(initial.configuration, nextIndex: self.log.lastIndex.next, window: window)
-        self.tracker.plantedDefects = configuration.plantedDefects
         self.term = initial.hardState.term
         self.vote = initial.hardState.vote
         self.random = SplitMix64(seed: configuration.randomSeed &+ configuration.id.rawValue &* 0x9E37_79B9_7F4A_7C15)
@@ -132,9 +130,6 @@ package struct RaftNode {
     }
 
     package var id: NodeID { self.configuration.id }
-
-    /// Whether a bug is injected.
-    func has(_ defect: PlantedDefects) -> Bool { self.configuration.plantedDefects.contains(defect) }
 
     /// The highest entry known to be committed.
     package var commitIndex: LogIndex { self.log.committed }
@@ -281,7 +276,7 @@ package struct RaftNode {
         default: break
         }
         if message.term > self.term { return self.admitFromLaterTerm(message) }
-        if message.term < self.term, !self.has(.staleTermsAccepted) {
+        if message.term < self.term {
             self.answerStale(message)
             return .staleTerm
         }
@@ -365,20 +360,7 @@ package struct RaftNode {
 
     /// Queues a message that may be sent only once the state that it depends on is durable.
     mutating func sendAfterPersist(_ body: RaftMessage.Body, to node: NodeID, term: Term? = nil) {
-        if self.leavesTooEarly(body), node != self.id {
-            self.send(body, to: node, term: term)
-            return
-        }
         self.messagesAfterPersist.append(self.message(body, to: node, term: term))
-    }
-
-    /// Whether an injected bug sends this message before its state is durable.
-    private func leavesTooEarly(_ body: RaftMessage.Body) -> Bool {
-        switch body {
-        case .voteResponse: self.has(.voteSentBeforePersisted)
-        case .appendResponse: self.has(.entriesAcknowledgedBeforePersisted)
-        default: false
-        }
     }
 
     private func message(_ body: RaftMessage.Body, to node: NodeID, term: Term?) -> RaftMessage {

@@ -54,11 +54,8 @@ struct UnstableLog: Sendable {
 
     /// Drops entries up to the acknowledged one, but only if it is still the entry at that index: another leader may
     /// have replaced it since it was handed to storage.
-    ///
-    /// - Parameter ignoringTerm: for a planted defect.
-    mutating func stable(to id: EntryID, ignoringTerm: Bool = false) {
-        guard id.index >= self.offset, let term = self.term(of: id.index) else { return }
-        guard term == id.term || ignoringTerm else { return }
+    mutating func stable(to id: EntryID) {
+        guard id.index >= self.offset, self.term(of: id.index) == id.term else { return }
         let count = id.index.next.distance(from: self.offset)
         if count == self.entries.count {
             self.entries.removeAll(keepingCapacity: self.entries.capacity <= Self.retainedCapacity)

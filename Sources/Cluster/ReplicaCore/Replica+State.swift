@@ -94,7 +94,6 @@ extension Replica {
         guard raft.members.allMembers.contains(node) || latest.allMembers.contains(node) else { return }
         if case .supports(let level) = report.finding { return levels.note(level, of: node) }
         follow(integrity.count(report, from: node, members: raft.members, latest: latest, applied: appliedIndex))
-        if node == raft.leader { noteDamage(integrity.believe(report, fromLeader: node, applied: appliedIndex)) }
     }
 
     func follow(_ verdicts: [StateVote.Verdict]) {

@@ -71,7 +71,7 @@ package final class Replica {
         pipeline = BatchPipeline(group: group, outbox: outbox)
         applier = EntryApplier(catalogue: machine.catalogue)
         saver = StateSaver(limits: limits)
-        integrity = StateIntegrity(own: own, group: group, limits: limits, outbox: outbox)
+        integrity = StateIntegrity(own: own, group: group, outbox: outbox)
         leadership = LeadershipPolicy(integrity: integrity)
         reads = WaitingReads(limits: limits, outbox: outbox)
         members = GroupMembers(try Membership(decoding: state.membership), group: group, limits: limits, outbox: outbox)

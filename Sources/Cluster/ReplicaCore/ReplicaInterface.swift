@@ -221,8 +221,6 @@ package struct ReplicaLimits: Hashable, Sendable {
     package var agreedLevel = FeatureLevel.floor
     /// Whether this member of group 0 keeps the cluster's feature level from rising.
     package var keepsLevel = false
-    /// Deliberate bugs, which only the simulator sets.
-    package var plantedDefects: PlantedReplicaDefects = []
 
     package init() {}
 }

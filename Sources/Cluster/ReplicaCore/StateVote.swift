@@ -70,17 +70,7 @@ package struct StateVote: Sendable {
     /// This member's state was replaced at this index, so its earlier reports no longer apply.
     private var floor = LogIndex.zero
 
-    private let plantedDefects: PlantedReplicaDefects
-
-    package init(own: NodeID, plantedDefects: PlantedReplicaDefects = []) {
-        self.own = own
-        self.plantedDefects = plantedDefects
-    }
-
-    /// A member's digest at a check; nil if it has not reported, or the check is forgotten.
-    func digest(of node: NodeID, at index: LogIndex) -> StateDigest? {
-        rounds.first { $0.index == index }?.digest(of: node)
-    }
+    package init(own: NodeID) { self.own = own }
 
     /// The entry that a member cannot apply; nil if it has reported none.
     package func block(of node: NodeID) -> LogIndex? { blocks.first { $0.node == node }?.index }
@@ -170,7 +160,7 @@ package struct StateVote: Sendable {
             // A member that has passed an entry has applied it, or got a state that includes it.
             blocks.removeAll { $0.node == node && $0.index <= report.index }
             guard let place = place(of: report.index) else { return }
-            if !plantedDefects.contains(.checkVotesCountedTwice) { rounds[place].digests.removeAll { $0.node == node } }
+            rounds[place].digests.removeAll { $0.node == node }
             guard rounds[place].digests.count < StateVote.memberLimit else { return }
             let position = rounds[place].digests.firstIndex { $0.node > node } ?? rounds[place].digests.count
             rounds[place].digests.insert((node, digest), at: position)
@@ -198,7 +188,7 @@ package struct StateVote: Sendable {
         for block in blocks where !indexes.contains(block.index) { indexes.append(block.index) }
         for index in indexes.sorted() {
             let result = members.quorum.result { block(of: $0) == index }
-            guard result == .won || plantedDefects.contains(.voidsWithoutMajority) else { continue }
+            guard result == .won else { continue }
             if block(of: own) == index { return .mustVoid(index) }
             guard applied >= index, floor < index else { continue }
             return .outvoted(index, by: blocks.filter { $0.index == index }.map(\.node))
@@ -217,7 +207,7 @@ package struct StateVote: Sendable {
         let members = round.members ?? latest
         for (_, digest) in round.digests {
             let result = members.quorum.result { round.digest(of: $0) == digest }
-            guard result == .won || countsReports(of: digest, in: round, members) else { continue }
+            guard result == .won else { continue }
             rounds[position].isSettled = true
             if ownDigest == digest { return .confirmed(round.index) }
             return .outvoted(round.index, by: round.digests.filter { $0.digest == digest }.map(\.node))
@@ -233,11 +223,5 @@ package struct StateVote: Sendable {
         }
         rounds[position].isSettled = true
         return .split(round.index)
-    }
-
-    /// The planted bug: counts reports instead of members.
-    private func countsReports(of digest: StateDigest, in round: Round, _ members: ClusterConfiguration) -> Bool {
-        guard plantedDefects.contains(.checkVotesCountedTwice) else { return false }
-        return 2 * round.digests.count { $0.digest == digest } > members.voters.count
     }
 }

@@ -42,6 +42,8 @@ final class HostedGroup {
     /// The leader and membership last reported to them.
     var seen: (leader: NodeID?, members: ClusterConfiguration) = (nil, ClusterConfiguration())
     var wasAsleep = false
+    /// Whether another state has replaced the one that was opened.
+    private(set) var hasNewState = false
     let host: SimulatedHost
     let marker = TrapMarker()
     /// Until when its thread is busy with a slow operation.
@@ -85,7 +87,6 @@ final class HostedGroup {
         configuration.applied = state.position.appliedIndex
         configuration.asynchronousStorageWrites = true
         configuration.randomSeed = seed
-        configuration.plantedDefects = host.options.scenario.defects.planted
         configuration.maxMessageBytes = host.options.maxMessageBytes
         configuration.maxInflightMessages = host.options.maxInflightMessages
         let environment = EngineEnvironment(modelReader: SimulatedModelReader(), limits: host.options.engineLimits)
@@ -116,7 +117,6 @@ final class HostedGroup {
         limits.compressesEvents = options.compressesEvents
         // Save often, so that a run of a few seconds has many saves.
         limits.saveMilliseconds = 200
-        limits.plantedDefects = options.plantedInReplicas
         limits.agreedLevel = Catalogue.simulated.featureLevel
         if !options.has(.unboundedInstances) {
             limits.instanceBurst = NodeSimulationOptions.instanceBurst
@@ -207,6 +207,7 @@ final class HostedGroup {
 
     /// Switches to another state, to which the log already refers.
     func change(to generation: UInt64, _ state: SQLiteState) {
+        self.hasNewState = true
         self.variableReader = nil
         self.incoming = nil
         self.departure.replaced()

@@ -12,7 +12,7 @@ package struct NodeScenario: Scenario {
             + "with process instances, workers and clients"
     }
 
-    package var defects: [Defect] { Defect.allCases.filter(\.planted.isEmpty) }
+    package var defects: [Defect] { Defect.allCases.filter { !Defect.ofCore.contains($0) } }
 
     package func run(seed: UInt64, options: ScenarioOptions) -> ScenarioReport {
         NodeWorld.run(NodeSimulationOptions(seed: seed, scenario: options))

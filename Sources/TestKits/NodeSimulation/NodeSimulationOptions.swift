@@ -217,17 +217,6 @@ struct NodeSimulationOptions: Sendable {
         return limits
     }
 
-    /// The bugs to inject into replicas.
-    var plantedInReplicas: PlantedReplicaDefects {
-        var planted: PlantedReplicaDefects = []
-        if self.has(.leaderDigestIsTruth) { planted.insert(.leaderDigestIsTruth) }
-        if self.has(.damagedStateServes) { planted.insert(.damagedStateServes) }
-        if self.has(.repairedStateNotCompared) { planted.insert(.repairedStateNotCompared) }
-        if self.has(.voidsWithoutMajority) { planted.insert(.voidsWithoutMajority) }
-        if self.has(.checkVotesCountedTwice) { planted.insert(.checkVotesCountedTwice) }
-        return planted
-    }
-
     func has(_ defect: Defect) -> Bool { self.scenario.defects.contains(defect) }
 }
 

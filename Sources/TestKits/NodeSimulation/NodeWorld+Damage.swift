@@ -31,16 +31,17 @@ extension NodeWorld {
     func notify(_ report: StateReport, _ group: HostedGroup, of host: SimulatedHost) {
         let number = group.number
         if group.isRotten { self.lastWrongReport = self.now }
+        self.plantEcho(of: report, in: group)
         // Reports may be duplicated, since the sender may not know that they arrived. This matters most for a corrupted
         // state.
         let repeats = group.isRotten || group.isWrong ? 500 : self.duplicateChance
         for member in group.replica.latestMembership.configuration.allMembers where member != host.id {
-            for _ in 0...(self.chance(repeats) ? 1 : 0) {
+            for copy in 0...(self.chance(repeats) ? 1 : 0) {
                 self.carry(from: host.id, to: member) { [unowned self] in
                     let target = self.host(member)
                     self.plan(on: target, after: 0) { [unowned self] in
                         guard let other = target.group(number) else { return }
-                        self.step(target, other, [.stateReported(host.id, report)])
+                        self.step(target, other, self.inputs(for: report, from: host.id, to: other, isRepeat: copy > 0))
                     }
                 }
             }

@@ -203,7 +203,7 @@ extension NodeWorld {
             let wasDamaged = group.replica.damage != nil
             host.isStepping = true
             group.replica.clock = self.dates.standing(of: host)
-            let actions = try group.core.step(inputs, time: host.localTime(self.now))
+            let actions = self.planted(in: try group.core.step(inputs, time: host.localTime(self.now)), of: group)
             host.isStepping = false
             // If the power failed during a step, its actions never left the node.
             if host.disk.isOff { throw SimulatedHostError.powerIsOff }

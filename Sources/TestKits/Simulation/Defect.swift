@@ -1,8 +1,6 @@
-package import RaftCore
-
-/// A classic bug, injected to prove that a scenario finds it.
+/// A classic bug, planted to prove that a scenario finds it. The simulated host plants it, never the product's code.
 package enum Defect: String, CaseIterable, Hashable, Sendable {
-    // In the consensus core.
+    // In the consensus core (`CorePlants`).
     case voteNotPersisted = "vote-not-persisted"
     case voteSentBeforePersisted = "vote-sent-before-persisted"
     case entriesAcknowledgedBeforePersisted = "entries-acknowledged-before-persisted"
@@ -58,7 +56,7 @@ package enum Defect: String, CaseIterable, Hashable, Sendable {
     case dateConfirmedAlone = "date-confirmed-alone"
     /// `can-stop` relies on heartbeats from before the question.
     case stopsWithoutProbes = "stops-without-probes"
-    // In how whole nodes decide whose state is correct.
+    // In how whole nodes decide whose state is correct (`NodeWorld+Plants`).
     case leaderDigestIsTruth = "leader-digest-is-truth"
     case damagedStateServes = "damaged-state-serves"
     case repairedStateNotCompared = "repaired-state-not-compared"
@@ -71,31 +69,6 @@ package enum Defect: String, CaseIterable, Hashable, Sendable {
     case cursorsOfOneGroup = "cursors-of-one-group"
     case lastOccurrenceDropped = "last-occurrence-dropped"
 
-    /// The bugs that it injects into the core; empty for a defect of the host.
-    package var planted: PlantedDefects {
-        switch self {
-        case .voteNotPersisted: .voteNotPersisted
-        case .voteSentBeforePersisted: .voteSentBeforePersisted
-        case .entriesAcknowledgedBeforePersisted: .entriesAcknowledgedBeforePersisted
-        case .ownEntriesCountedBeforePersisted: .ownEntriesCountedBeforePersisted
-        case .leadsBeforeOwnVotePersisted: .leadsBeforeOwnVotePersisted
-        case .readsBeforeCommitInTerm: .readsBeforeCommitInTerm
-        case .truncatesOnMatch: .truncatesOnMatch
-        case .commitsEarlierTermsByCounting: .commitsEarlierTermsByCounting
-        case .jointQuorumOfUnion: .jointQuorumOfUnion
-        case .jointQuorumOfIncomingHalf: .jointQuorumOfIncomingHalf
-        case .learnersInQuorum: .learnersInQuorum
-        case .votesForShorterLogs: .votesForShorterLogs
-        case .staleAcknowledgements: .staleAcknowledgements
-        case .changesAppliedAtAppend: .changesAppliedAtAppend
-        case .heartbeatsCommitUnmatchedEntries: .heartbeatsCommitUnmatchedEntries
-        case .staleTermsAccepted: .staleTermsAccepted
-        default: []
-        }
-    }
-}
-
-extension Set<Defect> {
-    /// The bugs that are injected into the core.
-    package var planted: PlantedDefects { self.reduce(into: []) { $0.formUnion($1.planted) } }
+    /// Those that the scenario `raft` plants; `node` plants the others.
+    package static let ofCore = Array(Self.allCases.prefix { $0 != .noSync })
 }

@@ -40,12 +40,11 @@ final class StateIntegrity {
     private var voids = VoidedEntries()
     private let own: NodeID
     private let group: GroupID
-    private let limits: ReplicaLimits
     private let outbox: ReplicaOutbox
 
-    init(own: NodeID, group: GroupID, limits: ReplicaLimits, outbox: ReplicaOutbox) {
-        (self.own, self.group, self.limits, self.outbox) = (own, group, limits, outbox)
-        vote = StateVote(own: own, plantedDefects: limits.plantedDefects)
+    init(own: NodeID, group: GroupID, outbox: ReplicaOutbox) {
+        (self.own, self.group, self.outbox) = (own, group, outbox)
+        vote = StateVote(own: own)
     }
 
     /// Whether the state is not known to be wrong, and entries can be applied to it.
@@ -116,7 +115,6 @@ final class StateIntegrity {
         case .confirmed(let index):
             confirmedIndex = max(confirmedIndex, index)
             isSplit = false
-        case .outvoted where raft.role == .leader && limits.has(.leaderDigestIsTruth): break
         case .outvoted(let index, let others):
             outbox.statistics.divergences += 1
             let majority = others.map { "\($0)" }.joined(separator: ", ")
@@ -140,14 +138,6 @@ final class StateIntegrity {
             outbox.report(.stateDoubted(reason))
         }
         return nil
-    }
-
-    /// The planted bug: trusts the leader's digest without a vote.
-    func believe(_ report: StateReport, fromLeader node: NodeID, applied: LogIndex) -> StateDamage? {
-        guard limits.has(.leaderDigestIsTruth), case .digest(let digest) = report.finding,
-            let ownDigest = vote.digest(of: own, at: report.index), ownDigest != digest
-        else { return nil }
-        return StateDamage(reason: "the leader has another state", sources: [node], floor: applied)
     }
 
     // MARK: An entry that cannot be applied
@@ -252,7 +242,7 @@ final class StateIntegrity {
         (damage, block, lookahead) = (nil, nil, nil)
         checks.forgetDigest()
         voids.forgetSkipped()
-        vote.replaced(at: limits.has(.repairedStateNotCompared) ? .max : index)
+        vote.replaced(at: index)
     }
 
     // MARK: An operator's choice

@@ -13,9 +13,9 @@ struct WaitingReads {
 
     /// Asks Raft for a read index.
     func request(_ id: ReadRequestID, from raft: inout RaftNode, isDamaged: Bool) {
-        guard count < limits.waitingReads, !isDamaged || limits.has(.damagedStateServes),
-            (try? raft.readIndex(id)) != nil
-        else { return outbox.add(.readFailed(id)) }
+        guard count < limits.waitingReads, !isDamaged, (try? raft.readIndex(id)) != nil else {
+            return outbox.add(.readFailed(id))
+        }
     }
 
     /// Takes the read indexes that Raft has confirmed or refused.
@@ -27,9 +27,7 @@ struct WaitingReads {
             if !confirmed.isEmpty { reads += confirmed }
             return !confirmed.isEmpty
         }
-        for read in confirmed {
-            outbox.add(limits.has(.damagedStateServes) ? .readReady(read.request) : .readFailed(read.request))
-        }
+        for read in confirmed { outbox.add(.readFailed(read.request)) }
         return false
     }
 

@@ -60,10 +60,28 @@ extension RaftSimulation {
             trial.step(message)
             if trial.commitIndex != commit { self.checkReplacement(by: snapshot, in: message) }
         }
-        self.with(message.to) { $0.step(message) }
+        if let plants = self.replicas[self.position(message.to)].plants {
+            if self.options.defects.contains(.truncatesOnMatch) { self.truncate(by: message) }
+            self.with(message.to) { plants.step(&$0, message) }
+        } else {
+            self.with(message.to) { $0.step(message) }
+        }
         if let node = self.replicas[self.position(message.to)].node {
             self.trace.add(node.commitIndex.rawValue)
             self.trace.add(node.lastIndex.rawValue)
         }
+    }
+
+    /// The planted defect of a follower that replaces its log from a request's first entry on, even where they match.
+    /// The node starts again, since nothing else makes it read its log anew.
+    private mutating func truncate(by message: RaftMessage) {
+        let replica = self.replicas[self.position(message.to)]
+        guard case .appendRequest(let request) = message.body, let last = request.entries.last, let node = replica.node,
+            message.term == node.term, request.previous.index >= node.commitIndex, replica.appendQueue.isEmpty,
+            last.index < replica.storage.lastIndex, node.entryTerm(at: last.index) == last.term
+        else { return }
+        replica.storage.append(request.entries)
+        self.replicas[self.position(message.to)].crash(survivingWork: 0)
+        self.start(message.to)
     }
 }

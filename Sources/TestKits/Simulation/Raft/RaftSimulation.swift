@@ -199,7 +199,11 @@ package struct RaftSimulation: SimulatedWorld {
         self.lastRead += 1
         let request = ReadRequestID(self.lastRead)
         self.askedReads[request.rawValue] = self.checker.highestCommit
-        self.with(id) { try? $0.readIndex(request) }
+        let plants = self.replicas[self.position(id)].plants
+        self.with(id) {
+            plants?.noteRead(request, at: $0)
+            try? $0.readIndex(request)
+        }
     }
 
     // MARK: The host of a node
@@ -237,7 +241,11 @@ package struct RaftSimulation: SimulatedWorld {
 
     private mutating func nextReady(_ position: Int) -> Ready? {
         guard self.replicas[position].node?.hasReady == true else { return nil }
-        return self.replicas[position].node?.ready()
+        guard let plants = self.replicas[position].plants, var node = self.replicas[position].node.take() else {
+            return self.replicas[position].node?.ready()
+        }
+        defer { self.replicas[position].node = node }
+        return plants.ready(of: &node)
     }
 
     /// A synchronous host: persists, sends, applies, and goes on.
@@ -290,7 +298,8 @@ package struct RaftSimulation: SimulatedWorld {
     private mutating func acknowledge(_ id: NodeID, _ life: Int) {
         guard self.isAlive(id, life) else { return }
         let position = self.position(id)
-        let work = self.replicas[position].acknowledging.removeFirst()
+        var work = self.replicas[position].acknowledging.removeFirst()
+        if let node = self.replicas[position].node { self.replicas[position].plants?.freshen(&work, for: node) }
         let index = work.acknowledgement?.lastEntry?.index
         let before = index.flatMap { self.replicas[position].node?.entryTerm(at: $0) }
         for message in self.replicas[position].node?.persisted(work) ?? [] { self.send(message) }
@@ -345,9 +354,7 @@ package struct RaftSimulation: SimulatedWorld {
             let parent = self.replicas[position].machine
             self.replicas[position].machine.apply(entry)
             self.lineage?.note(self.replicas[position].machine, after: parent)
-            if entry.kind != .normal, let members = try? self.replicas[position].node?.applyConfigurationChange(entry) {
-                self.replicas[position].machine.members = members
-            }
+            if entry.kind != .normal { self.replicas[position].applyChange(entry) }
             self.noteApplied(position)
         }
         // The state machine syncs at random; until then a crash rolls it back.

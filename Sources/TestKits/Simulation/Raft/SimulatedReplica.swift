@@ -49,6 +49,8 @@ struct SimulatedReplica: CheckedServer {
     var machine: ChainMachine
     /// Nil while the server is down.
     var node: RaftNode?
+    /// Nil unless the run has planted defects.
+    private(set) var plants: CorePlants?
     /// Counts starts; events scheduled for an earlier process are ignored.
     var life = 0
     var appendQueue: [StorageAppend] = []
@@ -127,12 +129,21 @@ struct SimulatedReplica: CheckedServer {
         configuration.maxUncommittedBytes = options.maxUncommittedBytes
         configuration.preVote = options.preVote
         configuration.electionTicks = options.electionTicks
-        configuration.plantedDefects = options.defects.planted
         configuration.timeline = self.timeline
         configuration.datesTerms = options.firstDate != nil
-        if options.ignoresForks { configuration.plantedDefects.insert(.forksIgnored) }
         if options.preVote { configuration.electionPriority = .rank(UInt8(self.id.rawValue % 2)) }
-        self.node = try RaftNode(configuration: configuration, storage: self.storage)
+        self.plants = CorePlants(options, storage: self.storage)
+        let storage: any RaftStorage = self.plants?.storage ?? self.storage
+        self.node = try RaftNode(configuration: configuration, storage: storage)
+    }
+
+    /// Gives a committed change of members to the node.
+    mutating func applyChange(_ entry: LogEntry) {
+        if self.plants?.appliesChangesEarly(on: self.id) == true, let members = self.node?.members {
+            self.machine.members = members
+        } else if let members = try? self.node?.applyConfigurationChange(entry) {
+            self.machine.members = members
+        }
     }
 
     var firstIndex: LogIndex { self.storage.firstIndex }

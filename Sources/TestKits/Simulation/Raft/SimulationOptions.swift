@@ -87,8 +87,7 @@ package struct SimulationOptions: Sendable {
 package struct RaftScenario: Scenario {
     package let name = "raft"
     package let summary = "the consensus core alone, on modelled disks"
-    /// This scenario's host has no injectable bugs of its own.
-    package var defects: [Defect] { Defect.allCases.filter { !$0.planted.isEmpty } }
+    package let defects = Defect.ofCore
 
     package init() {}
 
