@@ -38,8 +38,9 @@ struct InflightWindow: Sendable {
 
     mutating func tick() { self.rate?.tick() }
 
-    /// Records a request whose last entry is `lastIndex`, which must increase. Callers check `isFull` first.
+    /// Records a request whose last entry is `lastIndex`, which must increase.
     mutating func add(lastIndex: LogIndex, bytes: Int) {
+        precondition(!self.isFull, "entries are sent without room for them")
         if self.count == self.ring.count { self.grow() }
         let request = Request(lastIndex: lastIndex, bytes: bytes, sentAt: self.rate?.now ?? 0)
         self.ring[(self.start + self.count) % self.ring.count] = request

@@ -168,6 +168,7 @@ struct LogView {
     }
 
     mutating func restore(_ snapshot: Snapshot) {
+        precondition(snapshot.id.index > self.committed, "a snapshot would take back committed entries")
         self.committed = snapshot.id.index
         self.unstable.restore(snapshot)
     }
@@ -213,9 +214,9 @@ struct LogView {
         self.isApplyingPaused = self.applyingBytes >= self.maxApplyingBytes || isCutShort
     }
 
-    /// Records the state machine's acknowledgement, capped at the commit index.
+    /// Records the state machine's acknowledgement.
     mutating func applied(to index: LogIndex, bytes: Int) {
-        let index = min(index, self.committed)
+        precondition(index <= self.committed, "an entry was applied that is not committed")
         self.applied = max(self.applied, index)
         self.applying = max(self.applying, self.applied)
         self.applyingBytes = max(0, self.applyingBytes - bytes)

@@ -5,6 +5,7 @@ extension RaftNode {
     /// Advances the commit index to what a quorum holds, but only to an entry of the current term. Entries of earlier
     /// terms are committed indirectly, never by counting replicas.
     mutating func advanceCommit() -> Bool {
+        precondition(self.role == .leader, "only a leader counts acknowledgements")
         let index = self.tracker.committed
         guard index > self.log.committed, self.log.term(of: index) == self.term else { return false }
         self.log.commit(to: index)

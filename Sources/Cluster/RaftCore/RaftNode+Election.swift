@@ -89,6 +89,8 @@ extension RaftNode {
         // A grant names the term asked for, a refusal the voter's own, from which the candidate may learn.
         self.sendAfterPersist(.voteResponse(response), to: candidate, term: isGranted ? term : self.term)
         if isGranted, request.phase == .vote {
+            precondition(term == self.term, "a vote is given in another term")
+            precondition(self.vote == nil || self.vote == candidate, "a second vote is given in one term")
             self.electionElapsed = 0
             self.vote = candidate
         }
@@ -180,6 +182,7 @@ extension RaftNode {
     }
 
     private mutating func becomePreCandidate() {
+        precondition(self.role != .leader, "a leader campaigns")
         // Neither term nor vote changes, so a node that cannot win disturbs nobody.
         self.failReads()
         self.tracker.resetVotes()
@@ -189,6 +192,7 @@ extension RaftNode {
     }
 
     private mutating func becomeCandidate() {
+        precondition(self.role != .leader, "a leader campaigns")
         // The founder of a group has no history yet that a copy could repeat.
         let isFounder = self.members.allVoters == [self.id] && self.term <= Term(1)
         let isDated = self.configuration.datesTerms && !isFounder
@@ -200,6 +204,7 @@ extension RaftNode {
     }
 
     private mutating func becomeLeader() {
+        precondition(self.role == .candidate && self.vote == self.id, "a node leads without having stood for election")
         self.reset(term: self.term)
         self.role = .leader
         self.leader = self.id
@@ -216,6 +221,7 @@ extension RaftNode {
     }
 
     private mutating func reset(term: Term) {
+        precondition(term >= self.term, "the term goes back")
         if self.term != term {
             self.term = term
             self.vote = nil

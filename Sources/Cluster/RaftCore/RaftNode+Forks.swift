@@ -56,7 +56,8 @@ extension RaftNode {
 
 extension AppendRequest {
     /// The last entry that the request names at or before an index.
-    ///
-    /// - Precondition: `previous` is not behind that index.
-    func lastEntry(through index: LogIndex) -> EntryID { self.entries.last { $0.index <= index }?.id ?? self.previous }
+    func lastEntry(through index: LogIndex) -> EntryID {
+        precondition(self.previous.index <= index, "the request names no entry up to that index")
+        return self.entries.last { $0.index <= index }?.id ?? self.previous
+    }
 }

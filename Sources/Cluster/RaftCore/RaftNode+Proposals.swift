@@ -125,6 +125,7 @@ extension RaftNode {
 
     /// Appends entries that already have their term and index.
     mutating func appendOwn(_ entries: [LogEntry]) {
+        precondition(self.role == .leader, "only a leader creates entries")
         self.log.reserve(entries.count)
         for entry in entries {
             self.uncommittedBytes += entry.payload.count

@@ -65,6 +65,7 @@ extension RaftNode {
     }
 
     private mutating func accept(_ request: ReadRequestID, from requester: NodeID) {
+        precondition(self.role == .leader, "only a leader confirms reads")
         // Before the first commit of its term a leader may not know what an earlier one committed.
         guard self.hasCommittedInTerm() else {
             self.reads.held.append((request, requester))

@@ -39,6 +39,7 @@ extension RaftNode {
         evenIfEmpty: Bool,
         sharing shared: inout SharedEntries?
     ) -> Bool {
+        precondition(self.role == .leader, "only a leader sends entries")
         let peer = self.tracker.peers[position].id
         guard !self.tracker.peers[position].isPaused else { return false }
         let next = self.tracker.peers[position].next
@@ -130,6 +131,7 @@ extension RaftNode {
     }
 
     mutating func broadcastHeartbeat() {
+        precondition(self.role == .leader, "only a leader sends heartbeats")
         let readID = self.reads.newestPending
         let offersSleep = self.sleepState != .awake
         for position in self.tracker.peers.indices where self.tracker.peers[position].id != self.id {

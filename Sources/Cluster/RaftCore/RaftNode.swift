@@ -346,7 +346,7 @@ package struct RaftNode {
         case .appendRequest(let request): self.handleAppendRequest(request, from: message.from)
         case .heartbeat(let heartbeat): self.handleHeartbeat(heartbeat, from: message.from)
         case .snapshot(let snapshot): self.handleSnapshot(snapshot, from: message.from)
-        default: break
+        default: preconditionFailure("the message is not a leader's")
         }
         return .handled
     }

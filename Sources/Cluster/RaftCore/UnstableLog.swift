@@ -80,7 +80,10 @@ struct UnstableLog: Sendable {
         self.isSnapshotInProgress = false
     }
 
-    mutating func append(_ entry: LogEntry) { self.entries.append(entry) }
+    mutating func append(_ entry: LogEntry) {
+        precondition(entry.index == self.lastIndex.next, "a leader's entry is not the next one")
+        self.entries.append(entry)
+    }
 
     mutating func reserve(_ count: Int) {
         let wanted = self.entries.count + count
@@ -89,7 +92,8 @@ struct UnstableLog: Sendable {
 
     /// Appends entries, replacing any at or after the first one's index.
     mutating func truncateAndAppend(_ fresh: ArraySlice<LogEntry>) {
-        guard let first = fresh.first?.index else { return }
+        guard let first = fresh.first?.index else { preconditionFailure("there is nothing to append") }
+        precondition(first <= self.lastIndex.next, "entries would leave a gap in the log")
         if first <= self.offset {
             self.entries = Array(fresh)
             self.offset = first

@@ -35,7 +35,9 @@ struct LogCaches {
     mutating func evict() {
         while self.bytes > self.bytesLimit {
             let largest = self.caches.max { ($0.value.bytes, $0.key) < ($1.value.bytes, $1.key) }
-            guard let group = largest?.key, var cache = self.caches.removeValue(forKey: group) else { return }
+            guard let group = largest?.key, var cache = self.caches.removeValue(forKey: group) else {
+                preconditionFailure("bytes are counted that no cache holds")
+            }
             let before = cache.bytes
             let excess = self.bytes - self.bytesLimit + self.bytesLimit / 8
             cache.evict(downTo: before - min(before, excess))

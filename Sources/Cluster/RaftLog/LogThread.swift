@@ -39,8 +39,7 @@ enum LogThread {
             &thread,
             nil,
             { argument in
-                // The argument is the pointer passed below, never nil.
-                guard let argument else { return nil }
+                guard let argument else { preconditionFailure("a thread starts without its body") }
                 Unmanaged<Body>.fromOpaque(argument).takeRetainedValue().run()
                 return nil
             },

@@ -109,6 +109,7 @@ struct LogTurns {
 
     /// Dequeues requests up to a total size, but at least one.
     mutating func drain(maxBytes: Int) -> [PendingWork] {
+        precondition(self.isTaken, "a thread writes without the turn")
         var bytes = 0
         var count = 0
         while count < self.queue.count, count == 0 || bytes + self.queue[count].bytes <= maxBytes {
@@ -123,6 +124,7 @@ struct LogTurns {
 
     /// Hands the turn to the next waiter, or releases it if there is none.
     mutating func pass() -> Next {
+        precondition(self.isTaken, "a turn is passed on that nobody has")
         if !self.closers.isEmpty { return .closer(self.closers.removeFirst()) }
         if let work = self.queue.first(where: { $0.signal != nil }) { return .writer(work) }
         if !self.queue.isEmpty {

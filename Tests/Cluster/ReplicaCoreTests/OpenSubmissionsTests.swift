@@ -28,10 +28,19 @@ import Testing
         _ = open.begin()
         for id in [
             RequestID.client("k"), .gateway(GatewayID(.polls, incarnation: 2), sequence: 1),
-            .gateway(GatewayID(.commands, incarnation: 1), sequence: 1), .gateway(Self.gateway, sequence: 2),
+            .gateway(GatewayID(.commands, incarnation: 1), sequence: 1),
         ] {
             open.end(id)
         }
         #expect(open.lowestOpen == 1)
+    }
+
+    @Test func `the end of a request that never began is a bug`() async {
+        await #expect(processExitsWith: .failure) {
+            let gateway = GatewayID(.polls, incarnation: 1)
+            var open = OpenSubmissions(gateway)
+            _ = open.begin()
+            open.end(.gateway(gateway, sequence: 2))
+        }
     }
 }

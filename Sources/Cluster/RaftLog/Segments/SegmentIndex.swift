@@ -41,6 +41,7 @@ struct SegmentIndex {
     private mutating func note(_ segment: UInt32, runs: Int, bytes: Int) {
         var use = self.uses[segment] ?? Use()
         use.runs += runs
+        precondition(use.runs >= 0, "a segment loses a run that it never had")
         use.bytes += bytes
         self.uses[segment] = use.runs == 0 ? nil : use
         self.usedBytes += bytes

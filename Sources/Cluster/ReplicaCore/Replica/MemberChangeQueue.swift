@@ -15,7 +15,11 @@ struct MemberChangeQueue {
 
     mutating func append(_ change: MemberChange, id: RequestID) { waiting.append((id, change)) }
     mutating func next() -> (id: RequestID, change: MemberChange)? { hasNext ? waiting.removeFirst() : nil }
-    mutating func noteProposal(of id: RequestID, as entry: EntryID) { open = (id, entry, false) }
+
+    mutating func noteProposal(of id: RequestID, as entry: EntryID) {
+        precondition(open == nil, "two changes of members are open")
+        open = (id, entry, false)
+    }
 
     /// - Returns: the response to the open change, if this entry decides it.
     mutating func noteApplied(_ committed: CommittedEntry, isJoint: Bool, group: GroupID) -> [ReplicaAction] {

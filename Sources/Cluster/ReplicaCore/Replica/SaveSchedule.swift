@@ -50,9 +50,15 @@ struct SaveSchedule {
     /// Brings a scheduled save forward.
     mutating func hurry(to time: WallTime) { due = due.map { min($0, time) } }
 
-    mutating func holdContinuations() { holdsContinuations = true }
+    mutating func holdContinuations() {
+        precondition(isInProgress, "continuations would wait for a save that never ends")
+        holdsContinuations = true
+    }
 
-    mutating func begin(now: WallTime, leaving count: Int) { (due, lastSave, leaving) = (nil, now, count) }
+    mutating func begin(now: WallTime, leaving count: Int) {
+        precondition(!isInProgress, "two saves are in progress")
+        (due, lastSave, leaving) = (nil, now, count)
+    }
 
     /// Ends the save in progress, whatever its outcome; nil if there is none.
     mutating func end() -> (leaving: Int, heldContinuations: Bool)? {

@@ -227,6 +227,7 @@ final class StateIntegrity {
     // MARK: Damage
 
     func begin(_ found: StateDamage, membership: Membership, applied: LogIndex) {
+        precondition(damage == nil, "what a replacement must include would be forgotten")
         (damage, block) = (found, nil)
         if lookahead == nil { lookahead = Lookahead(membership: membership, scanned: applied) }
         outbox.report(.stateDamaged(found.reason))

@@ -19,7 +19,8 @@ package struct OpenSubmissions: Sendable {
 
     /// Closes a request that was answered or abandoned, and will not be sent again.
     package mutating func end(_ id: RequestID) {
-        guard case .gateway(self.gateway, let sequence) = id, sequence >= lowestOpen, sequence <= last else { return }
+        guard case .gateway(self.gateway, let sequence) = id, sequence >= lowestOpen else { return }
+        precondition(sequence <= last, "a request ends that never began")
         // Most requests end in their order.
         if sequence == lowestOpen { lowestOpen += 1 } else { ended.insert(sequence) }
         while !ended.isEmpty, ended.remove(lowestOpen) != nil { lowestOpen += 1 }
