@@ -153,7 +153,8 @@ extension Compiler {
                 return evaluator.mismatch(
                     "Can't compare \(value.typeName) with \(first.typeName) and \(last.typeName)",
                     value,
-                    last.isNull ? last : first
+                    last.isNull ? last : first,
+                    isComparison: true
                 )
             }
             evaluator.noteOrdered(value, first, all)

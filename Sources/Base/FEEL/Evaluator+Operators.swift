@@ -17,7 +17,8 @@ extension Evaluator {
         return self.mismatch(
             "Can't apply '\(operation.rawValue)' to \(left.typeName) and \(right.typeName)",
             left,
-            right
+            right,
+            isComparison: false
         )
     }
 
@@ -56,12 +57,12 @@ extension Evaluator {
         }
         if comparison == .equal || comparison == .notEqual {
             guard let isEqual = try self.equal(left, right) else {
-                return self.mismatch(Evaluator.incomparable(left, right), left, right)
+                return self.mismatch(Evaluator.incomparable(left, right), left, right, isComparison: true)
             }
             return .boolean(isEqual == (comparison == .equal))
         }
         guard let order = self.order(left, right) else {
-            return self.mismatch(Evaluator.incomparable(left, right), left, right)
+            return self.mismatch(Evaluator.incomparable(left, right), left, right, isComparison: true)
         }
         return .boolean(Evaluator.holds(comparison, order))
     }

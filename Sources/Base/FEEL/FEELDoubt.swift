@@ -42,17 +42,27 @@ extension Evaluator {
     private static let aggregates: Set = ["sum", "mean", "median", "stddev", "mode", "min", "max"]
 
     /// Null, because an operation is not defined for these operands. That is an error unless one of them is null.
-    mutating func mismatch(_ reason: @autoclosure () -> String, _ left: FEELValue, _ right: FEELValue) -> FEELValue {
+    mutating func mismatch(
+        _ reason: @autoclosure () -> String,
+        _ left: FEELValue,
+        _ right: FEELValue,
+        isComparison: Bool
+    ) -> FEELValue {
         self.warn(reason())
-        self.raiseMismatch(reason(), left, right)
+        self.raiseMismatch(reason(), left, right, isComparison: isComparison)
         return .null
     }
 
-    mutating func raiseMismatch(_ reason: @autoclosure () -> String, _ left: FEELValue, _ right: FEELValue) {
+    mutating func raiseMismatch(
+        _ reason: @autoclosure () -> String,
+        _ left: FEELValue,
+        _ right: FEELValue,
+        isComparison: Bool
+    ) {
         guard !left.isNull, !right.isNull else { return }
         let reason = reason()
         var doubt = self.environment.findsDoubts ? Evaluator.doubt(.typeMismatch, reason, left, right) : nil
-        if reason.hasPrefix("Can't compare") { doubt?.isKeptWithDefault = true }
+        if isComparison { doubt?.isKeptWithDefault = true }
         self.trail.raise(.error, reason, doubt)
     }
 

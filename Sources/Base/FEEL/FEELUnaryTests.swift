@@ -139,7 +139,7 @@ extension Evaluator {
             if range.comparison == nil, range.start.isNull || range.end.isNull { return }
             other = range.start.isNull ? range.end : range.start
         }
-        self.raiseMismatch(Evaluator.incomparable(value, other), value, other)
+        self.raiseMismatch(Evaluator.incomparable(value, other), value, other, isComparison: true)
     }
 }
 

@@ -62,6 +62,7 @@ import Testing
         let failure = TransportProblem.notConnected("connection refused").failure(for: self.request, at: address)
 
         #expect(failure.code == .unavailable)
+        #expect(failure.isUnreachable)
         #expect(
             failure.message == "cannot reach http://127.0.0.1:9: connection refused; is the server running? "
                 + "start one with: thalweg serve"

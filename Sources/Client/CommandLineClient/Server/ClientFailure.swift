@@ -23,6 +23,8 @@ package struct ClientFailure: Error, Equatable, Sendable {
     package var status: Int? = nil
     /// The instance that was started despite the failure.
     package var processInstanceKey: String? = nil
+    /// Whether only one node was asked, and no connection to it came about.
+    package internal(set) var isUnreachable = false
 
     package init(code: Code, message: String, status: Int? = nil, processInstanceKey: String? = nil) {
         self.code = code

@@ -185,7 +185,9 @@ package struct ServerConnection: Sendable {
             lines.append("to ask another node of the cluster, add: --url \(others.joined(separator: ","))")
         }
         let code = failures.count > 1 ? .unavailable : failures[0].code
-        return ClientFailure(code: code, message: lines.joined(separator: "\n  "))
+        var failure = ClientFailure(code: code, message: lines.joined(separator: "\n  "))
+        failure.isUnreachable = failures.count == 1 && failures[0].isUnreachable
+        return failure
     }
 
     private func exchange(_ request: APIRequest, with address: ServerAddress) async throws -> ServerResponse {

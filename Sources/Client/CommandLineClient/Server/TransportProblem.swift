@@ -57,11 +57,13 @@ enum TransportProblem: Error, Equatable {
     func failure(for request: APIRequest, at address: ServerAddress) -> ClientFailure {
         switch self {
         case .notConnected(let reason):
-            return ClientFailure(
+            var failure = ClientFailure(
                 code: .unavailable,
                 message: "cannot reach \(address.base): \(reason); "
                     + "is the server running? start one with: thalweg serve"
             )
+            failure.isUnreachable = true
+            return failure
         case .notSecured(let reason):
             return ClientFailure(
                 code: .unavailable,

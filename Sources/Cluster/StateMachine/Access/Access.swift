@@ -18,6 +18,8 @@ package final class Access: Sendable {
     /// The name by which user tasks know this person; nil for a program.
     package let userName: String?
     package let groups: [String]
+    /// Decoded from the grant that it travels in.
+    package let person: Person
 
     package init(
         subject: String,
@@ -35,6 +37,7 @@ package final class Access: Sendable {
         self.isConfined = isConfined && !isAdministrator
         self.userName = userName
         self.groups = groups
+        self.person = Person(entries: grants[.person] ?? [])
     }
 
     package var roles: [String] { grants[.roleMembership] ?? [] }

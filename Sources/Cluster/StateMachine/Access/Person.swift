@@ -75,8 +75,6 @@ extension Permission {
 extension Access {
     private static let realms = ["ldap:", "oidc:", "client:"]
 
-    package var person: Person { Person(entries: grants[.person] ?? []) }
-
     /// What a caller's own data, such as a draft, is stored under. It outlasts a rename, and a namesake has another.
     package var personID: String { person.id ?? userName ?? subject }
 
@@ -105,8 +103,7 @@ extension Access {
 
     /// For rules that give a permission: the name of a local user never means anybody else.
     package func isUser(_ text: String) -> Bool {
-        let person = person
-        return Person.list(person.sharesName ? subjects : names, has: text, ignoresCase: person.ignoresCase)
+        Person.list(person.sharesName ? subjects : names, has: text, ignoresCase: person.ignoresCase)
     }
 
     package func isInGroup(_ text: String) -> Bool {

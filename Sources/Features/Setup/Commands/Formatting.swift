@@ -271,11 +271,11 @@ struct Formatting {
     /// The usual advice, to start a server or to name a CA, would mislead on a machine that joins.
     private static func advising(_ failure: ClientFailure, token: JoinToken) -> ClientFailure {
         let advice =
-            failure.message.hasPrefix("cannot reach")
+            failure.isUnreachable
             ? "Check that the node there is running, and that no firewall is in the way"
             : "Check this machine's clock. If the cluster's CA is not the token's any more, make another token with "
                 + "'thalweg cluster invite'"
-        if token.hasOtherCertificate, !failure.message.hasPrefix("cannot reach") { return failure }
+        if token.hasOtherCertificate, !failure.isUnreachable { return failure }
         return ClientFailure(code: failure.code, message: "\(failure.message.prefix { $0 != ";" }). \(advice)")
     }
 }

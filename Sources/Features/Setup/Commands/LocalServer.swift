@@ -102,8 +102,7 @@ extension ServerConnection {
                 return try await response(to: request)
             } catch let failure as ClientFailure where [.unavailable, .unknown].contains(failure.code) {
                 try between()
-                let isClosed = failure.message.hasPrefix("cannot reach")
-                if failure.status == nil, !(isClosed && awaitsStart) { otherFailures += 1 }
+                if failure.status == nil, !(failure.isUnreachable && awaitsStart) { otherFailures += 1 }
                 guard otherFailures < 12, start.duration(to: .now) < .seconds(seconds) else { throw failure }
             }
             try await Task.sleep(for: .milliseconds(250))
