@@ -5,7 +5,6 @@ import HTTPAPI
 import HTTPMessages
 import Identifiers
 import IdentityFeature
-import JSON
 import KeyRotationFeature
 import StateMachine
 
@@ -26,7 +25,7 @@ enum CheckupRoute {
         "/thalweg/v1/checkup",
         "Have this node check its disk, open files, certificate, secrets key, directory and identity provider",
         needs: .administrator,
-        gives: ["time": .integer, "findings": [["check problem fix": .text]]],
+        gives: CheckupResult.shape,
         note: "`time` is the node's clock, in milliseconds",
         handler: checkup
     )
@@ -41,9 +40,7 @@ enum CheckupRoute {
         let logins = await (call.backend.gate as? Gatekeeper)?.loginProblems() ?? []
         found += logins.map { Diagnosis($0.check, $0.problem, fix: $0.fix) }
         found += await credentials(call)
-        return .json(
-            JSONValue(members: ["time": .int(SystemClock.now.rawValue), "findings": .array(found.map(\.json))])
-        )
+        return .message(CheckupResult(time: SystemClock.now.rawValue, findings: found))
     }
 
     private static func credentials(_ call: Call) async -> [Diagnosis] {

@@ -1,22 +1,21 @@
-import CommandLineClient
-import JSON
+import HTTPAPI
 
 /// Something that is wrong with an installation, and what to do about it.
-struct Diagnosis: Sendable {
+struct Diagnosis: APIMessage {
     /// The check that has found it, such as `libraries`.
-    let check: String
-    let problem: String
-    let fix: String
-
-    init(_ check: String, _ problem: String, fix: String) {
-        (self.check, self.problem, self.fix) = (check, problem, fix)
-    }
-
-    init(json: JSONValue) { self.init(json.text("check"), json.text("problem"), fix: json.text("fix")) }
+    var check = ""
+    var problem = ""
+    var fix = ""
 
     var lines: [String] { ["\(check): \(problem)", "  Fix: \(fix)"] }
 
-    var json: JSONValue {
-        JSONValue(members: ["check": .string(check), "problem": .string(problem), "fix": .string(fix)])
+    mutating func fields(_ visitor: inout MessageVisitor) {
+        visitor.field("check", &self.check, .text)
+        visitor.field("problem", &self.problem, .text)
+        visitor.field("fix", &self.fix, .text)
     }
+}
+
+extension Diagnosis {
+    init(_ check: String, _ problem: String, fix: String) { self.init(check: check, problem: problem, fix: fix) }
 }

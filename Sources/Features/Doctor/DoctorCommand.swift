@@ -38,8 +38,9 @@ struct DoctorCommand: AsyncParsableCommand {
             }
             let isReachable = !offline && !found.contains { $0.check == "server" }
             let missing = isReachable ? await ClusterChecks(connection: session.connection).production() : []
-            let production: JSONValue = isReachable ? .array(missing.map(\.json)) : .null
-            try session.show(JSONValue(members: ["findings": .array(found.map(\.json)), "production": production])) {
+            let production: JSONValue = isReachable ? .array(missing.map { JSONValue($0) }) : .null
+            let findings = JSONValue.array(found.map { JSONValue($0) })
+            try session.show(JSONValue(members: ["findings": findings, "production": production])) {
                 var lines = found.isEmpty ? ["No findings."] : found.flatMap(\.lines)
                 if !missing.isEmpty { lines += ["", "Still needed for production:"] + missing.flatMap(\.lines) }
                 return lines.map { TerminalText.sanitized($0) }

@@ -7,7 +7,6 @@ import HTTPMessages
 import Health
 import Identifiers
 import Identity
-import JSON
 import SetupFeature
 import StateMachine
 
@@ -20,12 +19,12 @@ struct ProductionChecks {
         "/thalweg/v1/checkup/production",
         "List what the cluster lacks for production",
         needs: .administrator,
-        gives: ["missing": [["check problem fix": .text]]],
+        gives: ProductionGaps.shape,
         note: "The checks are `backups`, `channel`, `kit` and `drill`"
     ) { call in
         let checks = ProductionChecks(call: call, health: try call.health())
         let found = try await [checks.backups(), checks.channel(), checks.kit(), checks.drill()]
-        return .json(JSONValue(members: ["missing": .array(found.compactMap { $0?.json })]))
+        return .message(ProductionGaps(missing: found.compactMap { $0 }))
     }
 
     let call: Call

@@ -9,18 +9,10 @@ import ModelEditing
 import ProcessEngine
 import ProcessesFeature
 
+@testable import ChangesCommands
+
 /// Changes the model of one running instance.
 enum ChangeRoutes {
-    private static let editLimit = 100
-    private static let mappingLimit = 10_000
-
-    private static let findings: Shape = [["rule elementId message": .text]]
-    private static let editShape: Shape = [
-        "operation": .words(ModelEdit.Operation.allCases.map(\.rawValue)), "elementId": .name, "after?": .name,
-        "name?": .text, "jobType?": .name, "userTask?": .boolean, "calledProcess?": .name, "service?": .name,
-        "rule?": .text,
-    ]
-
     static let routes: [Route] = [
         Route(
             .POST,
@@ -28,18 +20,9 @@ enum ChangeRoutes {
             "Change the model of one running instance",
             needs: .oneOf([.modifyInstance, .deploy]),
             audit: .processInstance.action("MIGRATE"),
-            takes: [
-                "reason?": .text, "model?": .text, "targetProcessDefinitionKey?": .key, "edits?": [editShape],
-                "mappingInstructions?": [["sourceElementId targetElementId": .name]], "drop? accept?": [.name],
-                "allowPast?": .boolean, "includeCalled?": .boolean, "ifRevision?": .name,
-            ],
+            takes: InstanceChangeRequest.shape,
             flags: ["dryRun"],
-            gives: [
-                "dryRun consistent": .boolean, "processInstanceKey sourceProcessDefinitionKey": .key,
-                "changeKey targetProcessDefinitionKey": Shape.key.orNull, "revision model": Shape.text.orNull,
-                "added removed changed activated terminated": [.text], "calledProcessInstanceKeys": [.key],
-                "violations warnings": findings,
-            ],
+            gives: InstanceChangeResult.shape,
             note: "`model` and `edits` also need permission to deploy",
             handler: change
         ),
@@ -92,9 +75,7 @@ enum ChangeRoutes {
         }
         guard let message = await Self.camunda7Warning(about: model) else { return nil }
         let processID = instance.text("processDefinitionId", of: view)
-        return JSONValue(members: [
-            "rule": .string("CAMUNDA_7"), "elementId": .string(processID), "message": .string(message),
-        ])
+        return InstanceChangeFinding(rule: "CAMUNDA_7", elementID: processID, message: message).json
     }
 
     /// A large file must not hold up the other connections of this thread.
@@ -148,41 +129,33 @@ enum ChangeRoutes {
         guard command.isDryRun || !command.reason.allSatisfy(\.isWhitespace) else {
             throw Problem.invalid("A change needs a 'reason'. Say why the instance is changed")
         }
-        command.model = Array((try body.string("model") ?? "").utf8)
-        command.definitionKey = try body.key("targetProcessDefinitionKey")
-        command.edits = try (body.objects("edits", limit: Self.editLimit) ?? []).map(Self.edit)
+        let request = try InstanceChangeRequest(request: body)
+        command.model = Array((request.model ?? "").utf8)
+        command.definitionKey = request.definitionKey.flatMap { Int64($0) }.map { Key($0) }
+        command.edits = try (request.edits ?? []).map(Self.edit)
         guard [!command.model.isEmpty, !command.edits.isEmpty, command.definitionKey != nil].count(where: { $0 }) == 1
         else { throw Problem.invalid("Give exactly one of 'model', 'edits' and 'targetProcessDefinitionKey'") }
-        for mapping in try body.objects("mappingInstructions", limit: Self.mappingLimit) ?? [] {
-            let source = try mapping.requiredString("sourceElementId")
-            let target = try mapping.requiredString("targetElementId")
-            command.options.mappings.append(MappingInstruction(source, to: target))
-        }
-        command.options.dropped = try body.strings("drop") ?? []
-        command.options.allowsPast = try body.bool("allowPast") ?? false
+        command.options.mappings += request.mappings.map { MappingInstruction($0.source, to: $0.target) }
+        command.options.dropped = request.dropped
+        command.options.allowsPast = request.allowsPast
         command.options.accepted = try call.accepted(in: body)
-        command.includesCalled = try body.bool("includeCalled") ?? false
+        command.includesCalled = request.includesCalled
         guard !command.includesCalled || !command.model.isEmpty else {
             throw Problem.invalid("'includeCalled' needs a 'model' that has the called processes too")
         }
-        command.revision = try body.string("ifRevision")
+        command.revision = request.revision
         return command
     }
 
-    private static func edit(_ object: RequestObject) throws -> ModelEdit {
-        let words = ModelEdit.Operation.allCases.map(\.rawValue)
-        guard let operation = try object.word("operation", of: words).flatMap(ModelEdit.Operation.init(rawValue:))
-        else {
-            throw Problem.invalid("Each edit needs an 'operation': \(words.joined(separator: ", "))")
-        }
+    private static func edit(_ requested: RequestedEdit) throws -> ModelEdit {
+        let operation = requested.operation
         var edit = ModelEdit()
-        edit.operation = operation
-        edit.elementID = try object.requiredString("elementId")
-        (edit.after, edit.name) = (try object.string("after"), try object.string("name"))
-        (edit.jobType, edit.calledProcess) = (try object.string("jobType"), try object.string("calledProcess"))
-        (edit.service, edit.rule) = (try object.string("service"), try object.string("rule"))
+        (edit.operation, edit.elementID) = (operation, requested.elementID)
+        (edit.after, edit.name) = (requested.after, requested.name)
+        (edit.jobType, edit.calledProcess) = (requested.jobType, requested.calledProcess)
+        (edit.service, edit.rule) = (requested.service, requested.rule)
         guard edit.rule == nil || edit.service != nil else { throw Problem.invalid("A 'rule' needs a 'service'") }
-        edit.isUserTask = try object.bool("userTask") ?? false
+        edit.isUserTask = requested.isUserTask ?? false
         guard (edit.after != nil) == (operation == .insert) else {
             throw Problem.invalid("An INSERT needs 'after', and no other operation takes it")
         }

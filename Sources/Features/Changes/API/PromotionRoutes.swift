@@ -1,10 +1,11 @@
 import Gateway
 import HTTPAPI
 import HTTPMessages
-import JSON
 import ModelEditing
 import ProcessEngine
 import ProcessesFeature
+
+@testable import ChangesCommands
 
 /// Makes a private version the newest version of its process.
 enum PromotionRoutes {
@@ -15,10 +16,8 @@ enum PromotionRoutes {
             "Deploy a private version as a regular one",
             needs: .oneOf([.deploy]),
             audit: .resource.action("CREATE"),
-            takes: ["reason?": .text],
-            gives: [
-                "processDefinitionKey": .key, "processDefinitionId": .text, "version": .integer, "warnings?": [.text],
-            ],
+            takes: PromotionRequest.shape,
+            gives: PromotedVersion.shape,
             note: "Also needs permission to read the definition",
             handler: promote
         )
@@ -47,12 +46,14 @@ enum PromotionRoutes {
         guard let process = answer.deployment?.processes.first else { throw Call.unexpectedAnswer(Command.Deploy.name) }
         call.note?.set(created: process.definitionKey, tenantID: tenantID)
         let warning = await ChangeRoutes.camunda7Warning(about: file)
-        return .object { writer in
-            writer.keyMember("processDefinitionKey", process.definitionKey)
-            writer.member("processDefinitionId", process.processID)
-            writer.member("version", process.version)
-            if let warning { writer.member("warnings", JSONValue.array([.string(warning)])) }
-        }
+        return .message(
+            PromotedVersion(
+                definitionKey: String(process.definitionKey.rawValue),
+                processID: process.processID,
+                version: Int64(process.version),
+                warnings: warning.map { [$0] }
+            )
+        )
     }
 
     /// Other processes of the file may have newer versions, which old copies must not replace.

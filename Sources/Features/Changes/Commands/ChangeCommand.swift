@@ -1,6 +1,7 @@
 import CommandLineClient
 package import CommandParsing
 import JSON
+import ModelEditing
 
 package struct ChangeCommand: AsyncParsableCommand {
     package static let configuration = CommandConfiguration(
@@ -94,58 +95,50 @@ package struct ChangeCommand: AsyncParsableCommand {
                 method: .post,
                 root: APIRequest.ownRoot,
                 path: "/process-instances/\(key)/changes\(isDryRun ? "?dryRun=true" : "")",
-                body: .json(try body()),
+                body: .json(JSONValue(try body())),
                 subject: "process instance \(key)"
             )
-            let report = try await session.connection.send(request)
-            try session.show(report) { lines(of: report).map { TerminalText.sanitized($0) } }
-            guard report.member("consistent")?.boolValue == false else { return }
+            let answer = try await session.connection.send(request)
+            let report = answer.read(as: InstanceChangeResult.self)
+            try session.show(answer) { lines(of: report).map { TerminalText.sanitized($0) } }
+            guard !report.isConsistent else { return }
             throw ClientFailure.refused("the change of process instance \(key) would be refused")
         }
     }
 
-    private func body() throws -> JSONValue {
-        var body = JSONFields(texts: [
-            "reason": reason, "targetProcessDefinitionKey": definition?.text, "ifRevision": revision,
-        ])
+    private func body() throws -> InstanceChangeRequest {
+        var body = InstanceChangeRequest(reason: reason, definitionKey: definition?.text, revision: revision)
         if let model {
             let bytes = try FileContents.read(model, limit: FileContents.deploymentBytesLimit)
             guard let text = String(validating: bytes, as: UTF8.self) else {
                 throw ClientFailure.usage("\(model) is not in UTF-8; save it in that encoding")
             }
-            body["model"] = .string(text)
+            body.model = text
         }
-        if !edits.all.isEmpty { body["edits"] = .array(edits.all) }
+        if !edits.all.isEmpty { body.edits = edits.all }
         let pairs = mappings.map { $0.split(separator: ":").map(String.init) }
-        body["mappingInstructions"] = .array(
-            pairs.map { JSONFields(texts: ["sourceElementId": $0[0], "targetElementId": $0[1]]).value }
-        )
-        body["drop"] = .array(dropped.map { .string($0) })
-        body["allowPast"] = .bool(allowsPast)
-        body["accept"] = accepted.value
-        body["includeCalled"] = .bool(includesCalled)
-        return body.value
+        body.mappings = pairs.map { RequestedMapping(source: $0[0], target: $0[1]) }
+        (body.dropped, body.allowsPast, body.includesCalled) = (dropped, allowsPast, includesCalled)
+        if !accepted.names.isEmpty { body.accepted = accepted.names }
+        return body
     }
 
-    private func lines(of report: JSONValue) -> [String] {
+    private func lines(of report: InstanceChangeResult) -> [String] {
         var lines = [
             isDryRun
-                ? "dry run for process instance \(key) at revision \(report.text("revision")); nothing was done:"
-                : "process instance \(key) changed to definition \(report.text("targetProcessDefinitionKey")):"
+                ? "dry run for process instance \(key) at revision \(report.revision ?? ""); nothing was done:"
+                : "process instance \(key) changed to definition \(report.targetKey ?? ""):"
         ]
         let lists = [
-            ("added", "added"), ("removed", "removed"), ("changed", "changed"), ("terminated", "ends"),
-            ("activated", "begins"), ("calledProcessInstanceKeys", "called"),
+            (report.added, "added"), (report.removed, "removed"), (report.changed, "changed"),
+            (report.terminated, "ends"), (report.activated, "begins"), (report.calledKeys, "called"),
         ]
-        for (name, label) in lists {
-            for id in (report.member(name)?.arrayValue ?? []).compactMap(\.stringValue) {
-                lines.append("  \(TerminalText.padded(label, to: 9)) \(id)")
-            }
+        for (ids, label) in lists {
+            for id in ids { lines.append("  \(TerminalText.padded(label, to: 9)) \(id)") }
         }
-        for (name, label) in [("warnings", "warning"), ("violations", "refused")] {
-            for finding in report.member(name)?.arrayValue ?? [] {
-                let subject = "\(finding.text("rule"))(\(finding.text("elementId")))"
-                lines.append("  \(label)   \(subject): \(finding.text("message"))")
+        for (findings, label) in [(report.warnings, "warning"), (report.violations, "refused")] {
+            for finding in findings {
+                lines.append("  \(label)   \(finding.rule)(\(finding.elementID)): \(finding.message)")
             }
         }
         return lines
@@ -200,17 +193,22 @@ struct EditOptions: ParsableArguments {
         }
     }
 
-    var all: [JSONValue] {
-        func task(_ operation: String, _ id: String, after: String? = nil) -> JSONValue {
-            var edit = JSONFields(texts: [
-                "operation": operation, "elementId": id, "after": after, "name": name, "jobType": jobType,
-                "calledProcess": call, "service": service, "rule": rule,
-            ])
-            edit["userTask"] = .bool(userTask)
-            return edit.value
+    var all: [RequestedEdit] {
+        func task(_ operation: ModelEdit.Operation, _ id: String, after: String? = nil) -> RequestedEdit {
+            RequestedEdit(
+                operation: operation,
+                elementID: id,
+                after: after,
+                name: name,
+                jobType: jobType,
+                isUserTask: userTask,
+                calledProcess: call,
+                service: service,
+                rule: rule
+            )
         }
-        var edits = replace.map { [task("REPLACE", $0)] } ?? []
-        edits += zip(insert, after).map { task("INSERT", $0, after: $1) }
-        return edits + remove.map { JSONFields(texts: ["operation": "REMOVE", "elementId": $0]).value }
+        var edits = replace.map { [task(.replace, $0)] } ?? []
+        edits += zip(insert, after).map { task(.insert, $0, after: $1) }
+        return edits + remove.map { RequestedEdit(operation: .remove, elementID: $0) }
     }
 }

@@ -33,17 +33,17 @@ package struct PromoteCommand: AsyncParsableCommand {
                 instance.text("processDefinitionKey"),
                 "promotion",
                 root: APIRequest.ownRoot,
-                body: JSONFields(texts: ["reason": reason]),
+                body: JSONFields(PromotionRequest(reason: reason)),
                 about: "the model of process instance \(key)"
             )
             let answer = try await session.connection.send(request)
-            for warning in answer.member("warnings")?.arrayValue ?? [] where !session.isJSON {
-                Console.note(TerminalText.sanitized("warning: \(warning.stringValue ?? "")"))
+            let promoted = answer.read(as: PromotedVersion.self)
+            for warning in promoted.warnings ?? [] where !session.isJSON {
+                Console.note(TerminalText.sanitized("warning: \(warning)"))
             }
             try session.show(answer) {
-                let process = TerminalText.sanitized(answer.text("processDefinitionId"))
-                let definition = answer.text("processDefinitionKey")
-                return ["\(process) version \(answer.digits("version")) deployed, key \(definition)"]
+                let process = TerminalText.sanitized(promoted.processID)
+                return ["\(process) version \(promoted.version) deployed, key \(promoted.definitionKey)"]
             }
         }
     }

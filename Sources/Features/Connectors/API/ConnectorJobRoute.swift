@@ -17,11 +17,8 @@ enum ConnectorJobRoute {
             "Get the input mappings of a connector's job, with the secrets that they name",
             needs: .oneOf([.work, .updateInstance]),
             audit: .job.action("UNKNOWN"),
-            takes: ["jobLeaseToken": .name],
-            gives: [
-                "mappings": [["target source": .text]], "variables secrets": .variables, "hasCurrentDefaults": .boolean,
-                "errorCodes": [.text],
-            ],
+            takes: ConnectorJobRequest.shape,
+            gives: ConnectorJobInputs.shape,
             note: "Also needs `REVEAL` on `SECRET` for each secret",
             handler: reveal
         ),
@@ -31,7 +28,7 @@ enum ConnectorJobRoute {
             "Add the expressions that have failed in a connector's job to those of its instance",
             needs: .oneOf([.work, .updateInstance]),
             audit: .job.folded,
-            takes: ["jobLeaseToken": .name, "failures": [["place expression reason": .text]]],
+            takes: ConnectorFailureReport.shape,
             note: "At most \(ConnectorExpressions.failureLimit). Texts are cut to 300 characters",
             handler: noteFailures
         ),
@@ -49,16 +46,11 @@ enum ConnectorJobRoute {
     @Sendable
     private static func noteFailures(_ call: Call) async throws -> Response {
         let body = try call.object()
-        let items = try body.objects("failures", limit: ConnectorExpressions.failureLimit) ?? []
+        let items = try ConnectorFailureReport(request: body).failures
         let job = try await call.claim(in: body)
         var failures = ReportedFailures()
         for item in items {
-            failures.add(
-                elementID: job.elementID,
-                place: try item.string("place") ?? "",
-                expression: try item.string("expression") ?? "",
-                reason: try item.string("reason") ?? ""
-            )
+            failures.add(elementID: job.elementID, place: item.place, expression: item.expression, reason: item.reason)
         }
         let command = NoteFailedExpressions(failures, ofInstance: job.processInstanceKey)
         return try await call.asNode.perform(Command(command))
@@ -66,7 +58,7 @@ enum ConnectorJobRoute {
 
     @Sendable
     private static func reveal(_ call: Call) async throws -> Response {
-        let token = try call.object().requiredString("jobLeaseToken")
+        let token = try call.message(ConnectorJobRequest.self).leaseToken
         let lease = JobLeaseReference(try call.key("jobKey"), token: token)
         let job = try await scope(ShowJobScope(lease), call)
         call.note?.set(tenantID: job.tenantID)
@@ -98,12 +90,14 @@ enum ConnectorJobRoute {
                 variables.set(entry.name, try JSONParser.parse(entry.value))
             }
         }
-        return .json(
-            JSONValue(members: [
-                "mappings": task.mappings.json, "variables": .object(variables), "secrets": .object(secrets),
-                "hasCurrentDefaults": .bool(task.hasCurrentDefaults),
-                "errorCodes": .array(task.errorCodes.map { .string($0) }),
-            ])
+        return .message(
+            ConnectorJobInputs(
+                mappings: task.mappings.json,
+                variables: .object(variables),
+                secrets: .object(secrets),
+                hasCurrentDefaults: task.hasCurrentDefaults,
+                errorCodes: task.errorCodes
+            )
         )
     }
 }

@@ -9,12 +9,13 @@ import Runners
 import RunnersFeature
 package import StateMachine
 
+@testable import ConnectorsCommands
+
 /// Secrets. No route here returns a value.
 enum SecretRoutes {
     private static let path = "/thalweg/v1/secrets/{name}"
     private static let keeper = RouteNeed.oneOf([.updateSystem])
     private static let valueBytes = 8 << 10
-    private static let listLimit = 100
 
     static let routes: [Route] = [
         Route.search(
@@ -30,7 +31,7 @@ enum SecretRoutes {
             "Create a secret, or replace all of it",
             needs: keeper,
             audit: .resource,
-            takes: ["value": .text, "hosts? processes?": [.text]],
+            takes: SecretSettings.shape,
             query: .inTenant,
             handler: save
         ),
@@ -50,13 +51,12 @@ enum SecretRoutes {
     private static func save(_ call: Call) async throws -> Response {
         var row = SecretRecord.blank
         (row.name, row.tenantID) = (try name(call), try call.queriedTenantID())
-        let body = try call.object()
-        let value = Array((try body.string("value") ?? "").utf8)
+        let body = try call.message(SecretSettings.self)
+        let value = Array(body.value.utf8)
         guard (1...valueBytes).contains(value.count) else {
             throw Problem.invalid("'value' must have 1 to \(valueBytes) bytes")
         }
-        row.hosts = try body.strings("hosts", limit: listLimit) ?? []
-        row.processes = try body.strings("processes", limit: listLimit) ?? []
+        (row.hosts, row.processes) = (body.hosts ?? [], body.processes ?? [])
         guard (row.hosts + row.processes).allSatisfy({ (1...256).contains($0.utf8.count) }) else {
             throw Problem.invalid("Each of 'hosts' and 'processes' must have 1 to 256 bytes")
         }

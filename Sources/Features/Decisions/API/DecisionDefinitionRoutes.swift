@@ -1,7 +1,6 @@
 import Encodings
 import HTTPAPI
 import HTTPMessages
-import JSON
 import ProcessEngine
 import ProcessesFeature
 
@@ -61,13 +60,13 @@ enum DecisionDefinitionRoutes {
             "Get the DMN files that a decision's file imports, in Base64",
             needs: .login,
             audit: .decision,
-            gives: ["items": [["resourceName content": .text]]],
+            gives: ItemList<ImportedDecisionFile>.shape,
             note: "Needs permission to read its definition"
         ) { call in
             let items = try await imports(of: try await decision(call).whole, call).map {
-                JSONValue(members: ["resourceName": .string($0.name), "content": .string(Base64.encode($0.content))])
+                ImportedDecisionFile(name: $0.name, content: Base64.encode($0.content))
             }
-            return Response.json(JSONValue(members: ["items": .array(items)]))
+            return .message(ItemList(items))
         },
     ]
 

@@ -1,7 +1,6 @@
 import Gateway
 import HTTPAPI
 import HTTPMessages
-import JSON
 import StateMachine
 
 /// Other clusters, which administrators reach through this node (`docs/internals/networking.md`).
@@ -15,7 +14,7 @@ enum FleetRoutes {
             "/thalweg/v1/fleet",
             "List the other clusters that this node reaches",
             needs: .administrator,
-            gives: ["allowed": [.text], "items": [["name": .text, "colour": .text.orNull, "addresses": [.text]]]],
+            gives: FleetListing.shape,
             handler: translating(list)
         ),
         Route(
@@ -23,7 +22,7 @@ enum FleetRoutes {
             "/thalweg/v1/fleet/{name}",
             "Add another cluster, or replace one",
             needs: .administrator,
-            takes: ["addresses": [.text], "token? colour? authority?": .text],
+            takes: FleetMemberSettings.shape,
             note: "It must be reachable",
             handler: translating(add)
         ),
@@ -99,26 +98,22 @@ enum FleetRoutes {
     @Sendable
     private static func list(_ call: Call) async throws -> Response {
         let fleet = call.services[FleetRegistry.self]
-        return .object { writer in
-            writer.stringsMember("allowed", fleet?.allowed.map(\.description) ?? [])
-            writer.objects("items", fleet?.members ?? []) { writer, member in
-                writer.member("name", member.name)
-                writer.optionalMember("colour", member.colour?.rawValue)
-                writer.stringsMember("addresses", member.addresses.map(\.description))
-            }
+        let items = (fleet?.members ?? []).map {
+            ListedCluster(name: $0.name, colour: $0.colour?.rawValue, addresses: $0.addresses.map(\.description))
         }
+        return .message(FleetListing(allowed: fleet?.allowed.map(\.description) ?? [], items: items))
     }
 
     @Sendable
     private static func add(_ call: Call) async throws -> Response {
         let fleet = try Self.registry(call)
-        let body = try call.object()
+        let body = try call.message(FleetMemberSettings.self)
         let member = try FleetMember(
             name: String(call.parameter),
-            colour: try body.string("colour"),
-            addresses: try body.strings("addresses") ?? [],
-            token: try body.string("token"),
-            authority: try body.string("authority")
+            colour: body.colour,
+            addresses: body.addresses,
+            token: body.token,
+            authority: body.authority
         )
         call.note?.set(related: member.addresses.map(\.description).joined(separator: " "))
         try await fleet.add(member)

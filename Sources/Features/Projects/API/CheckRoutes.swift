@@ -1,7 +1,6 @@
 import Gateway
 import HTTPAPI
 import HTTPMessages
-import JSON
 import ProcessEngine
 import ProcessesCommands
 import ProcessesFeature
@@ -12,30 +11,11 @@ struct Objection {
     let message: String
     /// A connection that does not allow a process. A project may be about to save it.
     var connection: (name: String, processID: String)?
-
-    fileprivate var json: JSONValue {
-        var fields = JSONObject()
-        fields.set("name", .string(kind.rawValue))
-        fields.set("message", .string(message))
-        if let connection {
-            fields.set("connection", .string(connection.name))
-            fields.set("processDefinitionId", .string(connection.processID))
-        }
-        return .object(fields)
-    }
 }
 
 /// Tell what a deployment or a deletion would break. Camunda's routes do not ask, because its clients expect no such
 /// refusal.
 enum CheckRoutes {
-    private static let shape: Shape = [
-        "objections": [
-            [
-                "name": .words(Breakage.allCases.map(\.rawValue)), "message": .text,
-                "connection? processDefinitionId?": .text,
-            ]
-        ]
-    ]
     private static let note = "Lists the [running work that it would break](projects.md#protecting-running-work)"
 
     static func routes(compile: @escaping DeploymentCompiler) -> [Route] {
@@ -48,7 +28,7 @@ enum CheckRoutes {
                 audit: .resource.readOnly,
                 body: .multipart,
                 takes: ["resources": [.file], "tenantId?": .tenant, "retire?": [.name]],
-                gives: shape,
+                gives: ObjectionList.shape,
                 note: note
             ) { call in
                 let (written, tenantID, retiring) = try DeploymentRoutes.parts(of: call)
@@ -67,14 +47,22 @@ enum CheckRoutes {
                 "Check the deletion of a resource without making it",
                 needs: .oneOf([.deleteProcess, .deleteResource, .deleteDecisions, .deleteForm]),
                 audit: .resource.readOnly,
-                gives: shape,
+                gives: ObjectionList.shape,
                 note: note
             ) { response(try await objections(toDeleting: try $0.key("resourceKey"), $0)) },
         ]
     }
 
     private static func response(_ objections: [Objection]) -> Response {
-        .json(JSONValue(members: ["objections": .array(objections.map(\.json))]))
+        let listed = objections.map {
+            ListedObjection(
+                name: $0.kind.rawValue,
+                message: $0.message,
+                connection: $0.connection?.name,
+                processID: $0.connection?.processID
+            )
+        }
+        return .message(ObjectionList(objections: listed))
     }
 
     private static func objections(toDeleting key: Key, _ call: Call) async throws -> [Objection] {

@@ -5,8 +5,9 @@ import HTTPMessages
 import JSON
 import ProcessEngine
 import ProcessesFeature
-import ProjectTesting
 import StateMachine
+
+@testable import ProjectTesting
 
 /// What files would have done to the instances that have finished. The node replays them, because it has their events
 /// at hand, and so that the editor and `apply` show the same.
@@ -34,32 +35,22 @@ enum RehearsalRoute {
                 "resources": [.file], "tenantId?": .tenant, "variables?": .text,
                 "instances?": .integer(in: 1...Int64(ChangeRehearsal.countLimit)),
             ],
-            gives: [
-                "processDefinitionIds": [.text], "instances same different unknown": .integer,
-                "groups": [
-                    [
-                        "result": .words(RehearsalReport.Result.allCases.map(\.rawValue)), "count": .integer,
-                        "processDefinitionId text": .text, "reason": .words(RehearsalReport.reasons),
-                        "elementId other": .text.orNull,
-                        "example": ["processInstanceKey": .key, "businessId": .text.orNull, "detail": .text],
-                    ]
-                ],
-            ],
+            gives: RehearsalSummary.shape,
             note: "`variables` is a JSON object of changed cluster variables. See [rehearsals](projects.md#rehearsals)"
         ) { call in
             var change = try read(call)
             try call.authorize { try $0.require(tenant: change.tenantID) }
             change.files = try await compile(change.files, call).resources
-            let outcome = try await call.waiting { [change] () async -> Result<JSONValue, any Error> in
+            let outcome = try await call.waiting { [change] () async -> Result<RehearsalSummary, any Error> in
                 do { return .success(try await queue.run { try await rehearse(change, call) }) } catch {
                     return .failure(error)
                 }
             }
-            return .json(try outcome.get())
+            return .message(try outcome.get())
         }
     }
 
-    private static func rehearse(_ change: Change, _ call: Call) async throws -> JSONValue {
+    private static func rehearse(_ change: Change, _ call: Call) async throws -> RehearsalSummary {
         guard let reader = call.services[EventReader.self] else { throw Problem.unsupported("The event stream") }
         let start = ContinuousClock.now
         let source = NodeHistory(call: call, reader: reader, deadline: start + patience.events)
@@ -79,7 +70,7 @@ enum RehearsalRoute {
                 ChangeRehearsal.choose(change.count, from: lists),
                 until: start + patience.all
             )
-            .json
+            .summary
         } catch let rejection as Rejection {
             throw Problem.invalid("The files cannot be rehearsed: \(rejection.reason)")
         } catch let error as EventStreamError {

@@ -2,7 +2,8 @@ import CommandLineClient
 import CommandParsing
 import JSON
 import ProcessEngine
-import ProjectTesting
+
+@testable import ProjectTesting
 
 /// Has the server replay finished instances against a plan, and words its report.
 struct RehearsalOptions: ParsableArguments {
@@ -52,26 +53,29 @@ struct RehearsalOptions: ParsableArguments {
             subject: "the rehearsal"
         )
         let report = try await session.withProgress({ "rehearsing" }) { try await session.connection.send(request) }
-        if !session.isJSON { try Console.lines(Self.lines(report).map(TerminalText.sanitized)) }
+        let summary = report.read(as: RehearsalSummary.self)
+        if !session.isJSON { try Console.lines(Self.lines(summary).map(TerminalText.sanitized)) }
         return report
     }
 
-    private static func lines(_ report: JSONValue) -> [String] {
-        let processes = report.member("processDefinitionIds")?.arrayValue?.compactMap(\.stringValue) ?? []
-        let (count, names) = (report.member("instances")?.integerValue ?? 0, processes.joined(separator: ", "))
+    private static func lines(_ report: RehearsalSummary) -> [String] {
+        let processes = report.processIDs
+        let (count, names) = (report.instances, processes.joined(separator: ", "))
         guard !processes.isEmpty else { return ["nothing to rehearse: the change affects no process"] }
         guard count > 0 else { return ["nothing to rehearse: you can read no finished instance of \(names)"] }
         var lines = ["rehearsed \(TerminalText.counted(count, "finished instance")) of \(names)"]
-        let groups = report.member("groups")?.arrayValue ?? []
-        for (result, title) in [("same", "same path"), ("different", "different"), ("unknown", "not known")] {
-            lines.append("  \(title): \(report.digits(result))")
-            for group in groups where group.text("result") == result.uppercased() {
-                let example = group.member("example") ?? .null
-                let process = processes.count > 1 ? group.text("processDefinitionId") + ": " : ""
-                let id = example.member("businessId")?.stringValue.map { " (\($0))" } ?? ""
-                let detail = example.text("detail").isEmpty ? "" : ": " + example.text("detail")
-                lines.append("    \(group.digits("count")) × \(process)\(group.text("text"))")
-                lines.append("      for example \(example.text("processInstanceKey"))\(id)\(detail)")
+        let results = [
+            ("SAME", "same path", report.same), ("DIFFERENT", "different", report.different),
+            ("UNKNOWN", "not known", report.unknown),
+        ]
+        for (result, title, total) in results {
+            lines.append("  \(title): \(total)")
+            for group in report.groups where group.result == result {
+                let process = processes.count > 1 ? group.processID + ": " : ""
+                let id = group.example.businessID.map { " (\($0))" } ?? ""
+                let detail = group.example.detail.isEmpty ? "" : ": " + group.example.detail
+                lines.append("    \(group.count) × \(process)\(group.text)")
+                lines.append("      for example \(group.example.instanceKey)\(id)\(detail)")
             }
         }
         return lines

@@ -4,24 +4,9 @@ import JSON
 import ProcessEngine
 import ProcessesFeature
 
-enum ServiceRoutes {
-    private static let limits: ClosedRange<Int64> = 1...1_000
-    private static let optionalText = Shape.anyOf([.text, .null])
-    private static let ports = Shape.list(["name type": .text, "required": .boolean, "schema": optionalText])
-    private static let provider: Shape = [
-        "name target": .text, "protocol": .words(["job", "http", "process"]), "priority": .integer,
-        "price": .anything, "healthy": .boolean, "billing attributes": .variables,
-        "healthUrl healthNote": optionalText,
-    ]
-    private static let item: Shape = [
-        "description service": .text, "version": .integer, "resourceKey": .key, "summary": optionalText,
-        "pools": .list(.text), "inputs outputs": ports, "providers": .list(provider),
-    ]
-    private static let candidate: Shape = [
-        "provider description": .text, "priority": .integer, "price": .anything,
-        "verdict": .words(["CHOSEN", "STANDBY", "EXCLUDED", "UNHEALTHY"]),
-    ]
+@testable import ServicesCommands
 
+enum ServiceRoutes {
     static let routes: [Route] = [
         Route(
             .POST,
@@ -29,8 +14,8 @@ enum ServiceRoutes {
             "List service descriptions with their providers",
             needs: .oneOf([.readResource]),
             audit: .resource.action("READ").readOnly,
-            takes: ["service? prefix? after?": .text, "limit?": .integer(in: limits), "tenantId?": .tenant],
-            gives: ["items": .list(item), "next": optionalText],
+            takes: ServiceListingRequest.shape,
+            gives: ServiceListing.shape,
             handler: list
         ),
         Route(
@@ -39,11 +24,8 @@ enum ServiceRoutes {
             "Try a selection rule",
             needs: .oneOf([.evaluate]),
             audit: .resource.action("EVALUATE").readOnly,
-            takes: Shape.payload.and(["service? rule? decisionId? processDefinitionId? elementId?": .text]),
-            gives: [
-                "service reason": .text, "provider warning": optionalText,
-                "candidates": .list(candidate),
-            ],
+            takes: ProviderSelectionRequest.shape,
+            gives: ProviderSelectionResult.shape,
             handler: select
         ),
         Route.search("/thalweg/v1/service-bindings/search", .serviceBinding, needs: .login),
@@ -51,22 +33,20 @@ enum ServiceRoutes {
 
     @Sendable
     private static func list(_ call: Call) async throws -> Response {
-        let body = try call.object()
-        var command = ListServices(tenantID: try body.tenantID())
-        (command.service, command.after) = (try body.string("service"), try body.string("after"))
-        (command.prefix, command.limit) = (try body.string("prefix"), try body.integer("limit", in: limits))
+        let body = try call.message(ServiceListingRequest.self)
+        var command = ListServices(tenantID: body.tenantID ?? defaultTenantID)
+        (command.service, command.after) = (body.service, body.after)
+        (command.prefix, command.limit) = (body.prefix, body.limit)
         return try await respond(to: Command(command), call)
     }
 
     @Sendable
     private static func select(_ call: Call) async throws -> Response {
         let body = try call.object()
-        var command = SelectService(tenantID: try body.tenantID())
-        command.service = try body.string("service")
-        command.rule = try body.string("rule")
-        command.decision = try body.string("decisionId")
-        command.processID = try body.string("processDefinitionId")
-        command.elementID = try body.string("elementId")
+        let request = try ProviderSelectionRequest(request: body)
+        var command = SelectService(tenantID: request.tenantID ?? defaultTenantID)
+        (command.service, command.rule, command.decision) = (request.service, request.rule, request.decisionID)
+        (command.processID, command.elementID) = (request.processID, request.elementID)
         command.variables = try body.variables()
         guard command.rule == nil || command.decision == nil else {
             throw Problem.invalid("Give either 'rule' or 'decisionId', not both")

@@ -20,11 +20,12 @@ package struct ServicesCommand: AsyncParsableCommand, Noun {
     )
 
     package static let lookup = ItemLookup("service", example: "restaurant") { name, session in
-        let body = JSONFields(texts: ["service": name, "tenantId": session.connection.tenant])
+        let body = JSONFields(ServiceListingRequest(service: name, tenantID: session.connection.tenant))
         let request = APIRequest(.post, "services", "listing", root: APIRequest.ownRoot, body: body, about: "services")
         let items = try SearchPage(try await session.connection.send(request)).items
         // Several descriptions may offer one service.
-        return items.first { $0.text("description") == name } ?? (items.count > 1 ? .array(items) : items.first)
+        return items.first { $0.read(as: ListedService.self).description == name }
+            ?? (items.count > 1 ? .array(items) : items.first)
     }
 
     package init() {}
@@ -56,42 +57,42 @@ struct ListServicesCommand: AsyncParsableCommand {
             var items: [JSONValue] = []
             var after: String?
             repeat {
-                let body = JSONFields(texts: [
-                    "service": self.service, "after": after, "tenantId": session.connection.tenant,
-                ])
+                let body = JSONFields(
+                    ServiceListingRequest(service: self.service, after: after, tenantID: session.connection.tenant)
+                )
                 let page = try await session.connection.send(
                     APIRequest(.post, "services", "listing", root: APIRequest.ownRoot, body: body, about: "services")
                 )
                 items += page.member("items")?.arrayValue ?? []
-                after = page.member("next")?.stringValue
+                after = page.read(as: ServiceListing.self).next
             } while after != nil
             if session.isJSON { return try Console.lines(items.map(\.compactText)) }
             if items.isEmpty {
                 return Console.note("no services are deployed" + (self.service == nil ? "" : " by that name"))
             }
-            try Console.lines(Self.table(items).lines(fitting: session.terminal.width))
-            for provider in items.flatMap({ $0.member("providers")?.arrayValue ?? [] })
-            where !provider.text("healthNote").isEmpty {
-                Console.note(TerminalText.sanitized("\(provider.text("name")): \(provider.text("healthNote"))"))
+            let services = items.map { $0.read(as: ListedService.self) }
+            try Console.lines(Self.table(services).lines(fitting: session.terminal.width))
+            for provider in services.flatMap(\.providers) {
+                guard let note = provider.healthNote, !note.isEmpty else { continue }
+                Console.note(TerminalText.sanitized("\(provider.name): \(note)"))
             }
         }
     }
 
-    private static func table(_ items: [JSONValue]) -> Table {
+    private static func table(_ items: [ListedService]) -> Table {
         var table = Table([
             .text("SERVICE"), .text("DESCRIPTION"), .number("VERSION"), .text("PROVIDER"), .number("PRIORITY"),
             .number("PRICE"), .text("HEALTH"), .text("CALLS").dropped(2), .key("KEY").dropped(1),
         ])
         for item in items {
-            let head = [item.text("service"), item.text("description"), item.digits("version")]
-            let providers = item.member("providers")?.arrayValue ?? []
-            if providers.isEmpty { table.append(head + ["", "", "", "", "", item.text("resourceKey")]) }
-            for provider in providers {
+            let head = [item.service, item.description, String(item.version)]
+            if item.providers.isEmpty { table.append(head + ["", "", "", "", "", item.resourceKey]) }
+            for provider in item.providers {
+                let health = (provider.healthNote ?? "").isEmpty ? "healthy" : "unknown"
                 let cells: [String] = [
-                    provider.text("name"), provider.digits("priority"), provider.member("price")?.compactText ?? "",
-                    provider.member("healthy")?.boolValue == false
-                        ? "unhealthy" : provider.text("healthNote").isEmpty ? "healthy" : "unknown",
-                    "\(provider.text("protocol")) \(provider.text("target"))", item.text("resourceKey"),
+                    provider.name, String(provider.priority), provider.price.isNull ? "" : provider.price.compactText,
+                    provider.isHealthy ? health : "unhealthy", "\(provider.protocolName) \(provider.target)",
+                    item.resourceKey,
                 ]
                 table.append(head + cells)
             }
@@ -142,31 +143,37 @@ struct SelectServiceCommand: AsyncParsableCommand {
 
     func run() async throws {
         try await self.common.perform { session in
-            var body = JSONFields(texts: [
-                "service": self.service, "rule": self.rule, "decisionId": self.decision,
-                "processDefinitionId": self.process, "elementId": self.node, "tenantId": session.connection.tenant,
-            ])
-            body["variables"] = try self.variables.load()
+            let request = ProviderSelectionRequest(
+                variables: try self.variables.load(),
+                tenantID: session.connection.tenant,
+                service: self.service,
+                rule: self.rule,
+                decisionID: self.decision,
+                processID: self.process,
+                elementID: self.node
+            )
+            let body = JSONFields(request)
             let answer = try await session.connection.send(
                 APIRequest(.post, "services", "selection", root: APIRequest.ownRoot, body: body, about: "the selection")
             )
-            try session.show(answer) { Self.lines(answer, width: session.terminal.width) }
-            if answer.member("provider") == nil { throw ClientFailure.refused(answer.text("reason")) }
+            let result = answer.read(as: ProviderSelectionResult.self)
+            try session.show(answer) { Self.lines(result, width: session.terminal.width) }
+            if result.provider == nil { throw ClientFailure.refused(result.reason) }
         }
     }
 
-    private static func lines(_ answer: JSONValue, width: Int?) -> [String] {
+    private static func lines(_ result: ProviderSelectionResult, width: Int?) -> [String] {
         var table = Table([
             .text("PROVIDER"), .text("VERDICT"), .number("PRIORITY"), .number("PRICE"), .text("DESCRIPTION").dropped(1),
         ])
-        for item in answer.member("candidates")?.arrayValue ?? [] {
+        for item in result.candidates {
             table.append([
-                item.text("provider"), item.text("verdict").lowercased(), item.digits("priority"),
-                item.member("price")?.compactText ?? "", item.text("description"),
+                item.provider, item.verdict.lowercased(), String(item.priority),
+                item.price.isNull ? "" : item.price.compactText, item.description,
             ])
         }
-        guard let winner = answer.member("provider")?.stringValue else { return table.lines(fitting: width) }
-        return table.lines(fitting: width) + ["", TerminalText.sanitized("\(winner): \(answer.text("reason"))")]
+        guard let winner = result.provider else { return table.lines(fitting: width) }
+        return table.lines(fitting: width) + ["", TerminalText.sanitized("\(winner): \(result.reason)")]
     }
 }
 

@@ -19,6 +19,11 @@ extension MemberForm where Value == String {
     /// A date as it is written.
     package static var dateText: Self { Self.text.described(as: .date) }
 
+    /// The id of a tenant.
+    package static var tenant: Self {
+        Self.text.described(as: .tenant).checked { try $0.string($1).map(RequestObject.checkedTenantID) }
+    }
+
     /// A key as it is written.
     package static var keyText: Self {
         var form = Self.text.described(as: .key)

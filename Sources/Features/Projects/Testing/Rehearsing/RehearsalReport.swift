@@ -1,5 +1,5 @@
 import CommandLineClient
-package import JSON
+import JSON
 
 /// The instances of a rehearsal, counted by their first difference.
 package struct RehearsalReport: Sendable {
@@ -13,15 +13,13 @@ package struct RehearsalReport: Sendable {
         let processID: String
         let finding: Finding
         var count = 0
-        let example: JSONValue
+        let example: RehearsedExample
     }
 
     private struct Name: Hashable {
         let processID: String
         let finding: Finding
     }
-
-    package static var reasons: [String] { Finding.Reason.allCases.map(\.rawValue) }
 
     private let processIDs: [String]
     private var counts: [Result: Int] = [:]
@@ -36,35 +34,41 @@ package struct RehearsalReport: Sendable {
         guard let (finding, detail) = outcome else { return }
         let name = Name(processID: instance.text("processDefinitionId"), finding: finding)
         if groups[name] == nil {
-            let example = JSONValue(members: [
-                "processInstanceKey": .string(instance.text("processInstanceKey")),
-                "businessId": instance.member("businessId") ?? .null, "detail": .string(detail),
-            ])
+            let example = RehearsedExample(
+                instanceKey: instance.text("processInstanceKey"),
+                businessID: instance.member("businessId")?.stringValue,
+                detail: detail
+            )
             groups[name] = Group(processID: name.processID, finding: finding, example: example)
         }
         groups[name]?.count += 1
     }
 
-    package var json: JSONValue {
+    var summary: RehearsalSummary {
         let items = Result.allCases.flatMap { result in
             groups.values.filter { $0.finding.reason.result == result }.sorted {
                 ($1.count, $0.processID, $0.finding.text) < ($0.count, $1.processID, $1.finding.text)
             }
         }
         .map { group in
-            JSONValue(members: [
-                "result": .string(group.finding.reason.result.rawValue), "count": .integer(group.count),
-                "processDefinitionId": .string(group.processID), "reason": .string(group.finding.reason.rawValue),
-                "elementId": group.finding.elementID.map { .string($0) } ?? .null,
-                "other": group.finding.other.map { .string($0) } ?? .null, "text": .string(group.finding.text),
-                "example": group.example,
-            ])
+            RehearsedGroup(
+                result: group.finding.reason.result.rawValue,
+                count: group.count,
+                processID: group.processID,
+                reason: group.finding.reason.rawValue,
+                elementID: group.finding.elementID,
+                other: group.finding.other,
+                text: group.finding.text,
+                example: group.example
+            )
         }
-        return JSONValue(members: [
-            "processDefinitionIds": .array(processIDs.map { .string($0) }),
-            "instances": .integer(counts.values.reduce(0, +)), "same": .integer(counts[.same] ?? 0),
-            "different": .integer(counts[.different] ?? 0), "unknown": .integer(counts[.unknown] ?? 0),
-            "groups": .array(items),
-        ])
+        return RehearsalSummary(
+            processIDs: processIDs,
+            instances: counts.values.reduce(0, +),
+            same: counts[.same] ?? 0,
+            different: counts[.different] ?? 0,
+            unknown: counts[.unknown] ?? 0,
+            groups: items
+        )
     }
 }
