@@ -7,6 +7,7 @@ import RaftCore
 import Records
 import ReplicaCore
 import Synchronization
+import Waiting
 
 /// Drives the node's `ClockKeeper`: corrects the date, allows expiry, and bars a node with a wrong date from leading.
 final class ClockMonitor: NodeService, ClockGateway {
@@ -66,7 +67,7 @@ final class ClockMonitor: NodeService, ClockGateway {
 
     private func watch() async {
         var wasHeld = clock.isExpiryHeld
-        repeat {
+        await every(.milliseconds(right.isClockKnown ? 500 : 20)) {
             compare(with: await base.link?.status() ?? [])
             // By itself, a history may not look for expired partitions again for a minute.
             let isHeld = clock.isExpiryHeld
@@ -74,7 +75,7 @@ final class ClockMonitor: NodeService, ClockGateway {
             wasHeld = isHeld
             if let record = keeper.withLock({ $0?.record }) { file.keep(record) }
             // Often at first: the node may not lead until its clock is checked.
-        } while (try? await Task.sleep(for: .milliseconds(right.isClockKnown ? 500 : 20))) != nil
+        }
     }
 
     private func compare(with links: [TransportPeerStatus]) {

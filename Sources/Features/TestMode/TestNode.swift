@@ -4,6 +4,7 @@ package import HTTPAPI
 package import Lifecycle
 import Logs
 package import Node
+import Waiting
 
 /// How `serve` is to start one node of a server in test mode.
 package struct TestNodePlan: Sendable {
@@ -48,8 +49,9 @@ package struct TestNode: Sendable {
         self.plan = plan
         self.commands = RecordedCommands(node.commands)
         self.front = front(self.commands)
-        let end = ContinuousClock.now + .seconds(30)
-        while await node.status.notReadyReason() != nil, .now < end { try? await Task.sleep(for: .milliseconds(5)) }
+        await waitUntil(pause: .milliseconds(5), deadline: .now + .seconds(30)) {
+            await node.status.notReadyReason() == nil
+        }
     }
 
     mutating func begin(on port: Int, logger: Logger) {

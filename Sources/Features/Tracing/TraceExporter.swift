@@ -10,6 +10,7 @@ import Outcomes
 import StateMachine
 import Synchronization
 import TraceExport
+import Waiting
 
 /// Sends spans to the collector while this node leads group 1. The cursor is stored after each export, so a span may
 /// arrive twice after a failover, but is not lost.
@@ -57,12 +58,12 @@ final class TraceExporter: NodeService {
         let rules = AddressRules(networks: nil, authorityFile: settings.authorityFile, from: .traceSettings)
         let client = CheckedClient(settings.target, rules: rules, timeout: .seconds(10))
         var failures = 0
-        while (try? await Task.sleep(for: Self.pause * min(1 + failures, 30))) != nil {
-            guard maySend, let reader = reader.withLock({ $0 }) else { continue }
+        await every(Self.pause * min(1 + failures, 30), sleepsFirst: true) {
+            guard maySend, let reader = reader.withLock({ $0 }) else { return }
             do {
                 try await export(from: reader, to: client) { failures = 0 }
             } catch {
-                guard !Task.isCancelled else { break }
+                guard !Task.isCancelled else { return }
                 if failures % 20 == 0 { node.logger.warning("cannot export traces", metadata: ["error": "\(error)"]) }
                 counts.withLock { $0.failures += 1 }
                 failures += 1

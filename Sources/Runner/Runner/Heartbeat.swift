@@ -3,6 +3,7 @@ import JSON
 import ProcessKit
 import SelfRestart
 import Synchronization
+import Waiting
 
 /// Sends this runner's heartbeats to the cluster, and learns whether an operator has paused it or restarts it.
 final class Heartbeat: Sendable {
@@ -53,7 +54,7 @@ final class Heartbeat: Sendable {
         let interval = max(.seconds(1), min(.seconds(5), self.settings.leaseDuration / 6))
         var status = 0
         var next = ContinuousClock.now
-        repeat {
+        await every(interval) {
             if .now >= next {
                 // Not cancelled with this task: it could arrive after the final report, and list the runner again.
                 status = await Task { await self.send(isEnding: false) }.value
@@ -62,7 +63,7 @@ final class Heartbeat: Sendable {
             self.profile.setPaused(self.isPaused || self.stop.isStopping)
             // A runner that may not be listed may still have jobs.
             if .now >= next || self.profile.reportedAddress != nil { try? await self.profile.report() }
-        } while (try? await Task.sleep(for: interval)) != nil
+        }
         // One that restarts stays listed, so that it is missed if it does not return.
         guard status == 200, self.restart?.key == nil else { return }
         await Task {

@@ -4,6 +4,7 @@ import JSON
 import JobKit
 import JobSchema
 import ProcessKit
+import Waiting
 
 /// One attempt at a job: does the work while it keeps the lease, watches the time and sends the log.
 struct LeasedWork: JobWork {
@@ -228,7 +229,7 @@ struct LeasedWork: JobWork {
     /// Until its task is cancelled.
     private func sendLogs(of job: ActivatedJob, _ attempt: Attempt) async {
         var lastSuccess = ContinuousClock.now
-        while (try? await Task.sleep(for: Self.logInterval)) != nil {
+        await every(Self.logInterval, sleepsFirst: true) {
             repeat {
                 _ = await self.sendLog(of: job, attempt, isLast: false)
                 if await self.sendPiece(of: job, attempt, isLast: false) {

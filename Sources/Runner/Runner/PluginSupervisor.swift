@@ -7,6 +7,7 @@ import PluginManifest
 import ProcessKit
 import Rows
 import Synchronization
+import Waiting
 
 /// Keeps the enabled plug-ins running on this runner, and reports their status to the cluster.
 final class PluginSupervisor: Sendable {
@@ -53,34 +54,34 @@ final class PluginSupervisor: Sendable {
     /// The server holds each poll until the plug-ins change, or for half a minute.
     private func keepPolling(_ worker: @escaping Worker) async {
         var (revision, pause) = (String?.none, Duration.zero)
-        repeat {
+        await every(pause) {
             let response = await self.poll(after: revision, timeout: .seconds(revision == nil ? 10 : 40))
             let isRefused = [401, 403, 404, 405].contains(response?.status ?? 0)
             if isRefused { self.plugins.withLock { $0 = $0 ?? [] } }
             pause = isRefused ? Self.refusedInterval : .seconds(1)
             guard response?.status == 200, let answer = try? response?.document(),
                 let items = answer.member("items")?.arrayValue
-            else { continue }
+            else { return }
             (revision, pause) = (answer.text("revision"), .milliseconds(250))
             self.adopt(items, worker)
-        } while (try? await Task.sleep(for: pause)) != nil
+        }
     }
 
     /// Sends nothing while there are no plug-ins.
     private func keepReporting() async {
         var (reported, reportedAt, pause) = ([JSONValue](), Attempt.now, Duration.zero)
-        repeat {
+        await every(pause) {
             self.plugins.withLock { $0?.removeAll(where: \.hasEnded) }
             let (states, now) = (self.all.map(\.report), Attempt.now)
             pause = .milliseconds(250)
-            guard states != reported || !states.isEmpty && now - reportedAt >= Self.reportInterval else { continue }
+            guard states != reported || !states.isEmpty && now - reportedAt >= Self.reportInterval else { return }
             // Not cancelled with this task: it could arrive after the last report, and list the runner again.
             switch await Task(operation: { await self.poll(reporting: states, timeout: .seconds(5))?.status }).value {
             case 200: (reported, reportedAt) = (states, now)
             case 401, 403: pause = Self.refusedInterval
             default: pause = .seconds(1)
             }
-        } while (try? await Task.sleep(for: pause)) != nil
+        }
     }
 
     private func poll(after revision: String? = nil, reporting states: [JSONValue]? = nil, timeout: Duration) async

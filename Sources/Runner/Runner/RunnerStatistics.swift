@@ -1,5 +1,6 @@
 import CommandLineClient
 import Synchronization
+import Waiting
 
 /// What a runner has done since it started, by kind of job.
 final class RunnerStatistics: Sendable {
@@ -37,7 +38,7 @@ final class RunnerStatistics: Sendable {
 
     /// Until its task is cancelled.
     func publish(to reader: @Sendable (String) -> Void) async {
-        repeat { reader(self.text) } while (try? await Task.sleep(for: .seconds(2))) != nil
+        await every(.seconds(2)) { reader(self.text) }
     }
 
     /// In the text format of Prometheus.

@@ -7,6 +7,7 @@ import PluginHost
 import PluginManifest
 import ProcessKit
 import Synchronization
+import Waiting
 
 /// One version of a plug-in on this runner. It is started again whenever it fails. Once it is retired it takes no more
 /// work, and ends when the work that it has is done.
@@ -81,8 +82,6 @@ final class SupervisedPlugin: Sendable {
     }
 
     /// - Returns: false if the task is cancelled.
-    private static func pause() async -> Bool { (try? await Task.sleep(for: .milliseconds(100))) != nil }
-
     private func keep(_ keeper: PluginSupervisor, _ worker: @escaping PluginSupervisor.Worker) async {
         var failures: Int64 = 0
         while !self.isRetired, !Task.isCancelled {
@@ -91,13 +90,13 @@ final class SupervisedPlugin: Sendable {
                 try await self.runOnce(keeper, worker)
             } catch let failure as JobFailure where failure.code == "NOT_ALLOWED" {
                 self.show("declined", failure.text)
-                while !self.isRetired, await Self.pause() {}
+                await waitUntil(pause: .milliseconds(100)) { self.isRetired }
             } catch {
                 self.show("failed", (error as? ClientFailure)?.message ?? "\(error)")
             }
             failures = Attempt.now - start > Self.longestDelay ? 0 : min(failures + 1, 10)
             let end = Attempt.now + min(Self.longestDelay, 500 << failures)
-            while Attempt.now < end, !self.isRetired, await Self.pause() {}
+            await waitUntil(pause: .milliseconds(100)) { Attempt.now >= end || self.isRetired }
         }
     }
 

@@ -2,6 +2,7 @@ import CommandLineClient
 import JSON
 import JobKit
 import ProcessKit
+import Waiting
 
 /// Polls the cluster for the watches of triggers, and runs a watcher for each that it is given.
 struct WatchSupervisor {
@@ -36,9 +37,9 @@ struct WatchSupervisor {
         var keeper = WatchSupervisor(settings: settings, connection: connection, name: name, plugins: plugins)
         let interval = min(.seconds(1), settings.leaseDuration / 6)
         var isRefused = false
-        repeat {
+        await every(isRefused ? Self.refusedInterval : interval) {
             let types = settings.watchTypes + plugins.watchTypes
-            guard !types.isEmpty || !keeper.watches.isEmpty else { continue }
+            guard !types.isEmpty || !keeper.watches.isEmpty else { return }
             // Not cancelled with this task: it could arrive after the release, and take a watch again.
             let polling = Task { [keeper] in
                 var next = keeper
@@ -48,7 +49,7 @@ struct WatchSupervisor {
             let (next, status) = await polling.value
             keeper = next
             isRefused = keeper.watches.isEmpty && [401, 403, 404, 405].contains(status)
-        } while (try? await Task.sleep(for: isRefused ? Self.refusedInterval : interval)) != nil
+        }
         await Task { [keeper] in await keeper.releaseAll() }.value
     }
 
@@ -57,9 +58,7 @@ struct WatchSupervisor {
         guard !self.watches.isEmpty else { return }
         for watch in self.watches.values { watch.stop() }
         let end = Attempt.now + 2_000
-        while Attempt.now < end, self.watches.values.contains(where: { !$0.hasEnded }) {
-            try? await Task.sleep(for: .milliseconds(20))
-        }
+        await waitUntil(pause: .milliseconds(20)) { Attempt.now >= end || self.watches.values.allSatisfy(\.hasEnded) }
         var last = self
         last.collectEnded()
         // A watcher that is slow to end loses its watch too, and with it the right to deliver.

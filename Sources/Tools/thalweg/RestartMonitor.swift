@@ -5,6 +5,7 @@ import Logs
 import Node
 import SettingsFeature
 import Synchronization
+import Waiting
 
 /// Shuts the server down gracefully when its data folder has to be converted: by `cluster open`, or after a takeover.
 /// Also when the cluster's settings have changed while it was down, for a drill, and for `cluster restart`.
@@ -27,8 +28,7 @@ final class RestartMonitor: Service {
 
     func run() async throws {
         try? await untilStopRequested {
-            while true {
-                try await Task.sleep(for: .milliseconds(250))
+            await every(.milliseconds(250), sleepsFirst: true) {
                 if let purpose = self.purpose { await self.shutDown(purpose) }
             }
         }

@@ -1,4 +1,5 @@
 import JSON
+import Waiting
 
 /// What a worker does with each job.
 package protocol JobWork: Sendable {
@@ -118,9 +119,7 @@ package struct JobWorker: Sendable {
     }
 
     private func send(_ poll: JobPoll, isLong: Bool) async -> WorkerState.Input? {
-        while self.isPaused() {
-            guard (try? await Task.sleep(for: .milliseconds(200))) != nil else { return nil }
-        }
+        guard await waitUntil(pause: .milliseconds(200), isDone: { !self.isPaused() }) else { return nil }
         // The worker must assume that a lease starts with its poll, so the poll must leave most of it.
         let wait = min(Self.longPoll, self.query.lease.map { $0 / 3 } ?? Self.longPoll)
         return await self.input(from: poll, longPoll: isLong ? wait : nil)

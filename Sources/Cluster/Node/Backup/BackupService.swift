@@ -8,6 +8,7 @@ import ReplicaCore
 import StateMachine
 import StateStore
 import Synchronization
+import Waiting
 
 /// Takes a node's backups, archives the log between them and deletes those that have expired.
 final class BackupService: Sendable {
@@ -96,12 +97,10 @@ final class BackupService: Sendable {
         let deadline = ContinuousClock.now + Self.stopPatience
         // In a task of its own, because the caller's may be cancelled.
         await Task {
-            while settings.logInterval != nil, !state.withLock({ $0.isArchiveClosed }) {
-                guard ContinuousClock.now < deadline else {
-                    return logger.error("the end of the log was not archived; a restore would lack it")
-                }
-                try? await Task.sleep(for: .milliseconds(10))
+            let isClosed = await waitUntil(pause: .milliseconds(10), deadline: deadline) {
+                settings.logInterval == nil || state.withLock { $0.isArchiveClosed }
             }
+            if !isClosed { logger.error("the end of the log was not archived; a restore would lack it") }
         }.value
         for task in state.withLock({ $0.tasks }) { task.cancel() }
     }
@@ -143,7 +142,7 @@ final class BackupService: Sendable {
     private func takeBackups() async {
         try? await offload { try FileManager.default.removeItem(atPath: self.work) }
         var (keyID, isHeld) = (settings.keys.first?.id, access.base.hold.isHeld)
-        repeat {
+        await every(.milliseconds(200)) {
             if exchange(&keyID, with: settings.keys.first?.id) != keyID {
                 state.withLock { ($0.current, $0.nextSurvey) = (nil, .now) }
             }
@@ -158,7 +157,7 @@ final class BackupService: Sendable {
                     || !$0.status.areGone && $0.schedule.isDue(backups: $0.status.backups.map(\.time), now: now)
             }
             if isDue, !access.base.hold.isHeld { await attempt() }
-        } while (try? await Task.sleep(for: .milliseconds(200))) != nil
+        }
     }
 
     private func attempt() async {

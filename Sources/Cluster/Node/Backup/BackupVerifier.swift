@@ -6,6 +6,7 @@ import JSON
 import Logs
 import ProcessKit
 import Synchronization
+import Waiting
 
 /// How a node proves that its backups can be restored.
 package struct VerificationSettings: Sendable {
@@ -66,9 +67,9 @@ final class BackupVerifier: Sendable {
     ///   - backups: those that can be verified, oldest first.
     func run(hasLog: Bool, backups: @Sendable () -> [BackupStatus.Backup]) async {
         try? await offload { self.load() }
-        while (try? await Task.sleep(for: .milliseconds(200))) != nil {
+        await every(.milliseconds(200), sleepsFirst: true) {
             let all = backups()
-            guard let newest = all.last, isDue(newest.name) else { continue }
+            guard let newest = all.last, isDue(newest.name) else { return }
             var backup = newest
             do {
                 var success = try await offload { try self.verify(newest) }
@@ -82,7 +83,7 @@ final class BackupVerifier: Sendable {
                 state.withLock { [success] in $0 = State(success: success) }
             } catch {
                 // It may have expired meanwhile.
-                guard !signal.isStopping, backups().contains(backup) else { continue }
+                guard !signal.isStopping, backups().contains(backup) else { return }
                 let failure = (backup.name, newest.name, base.clock.agreedDate, "\(error)")
                 state.withLock { $0.failure = failure }
                 base.logger.error("a backup could not be verified", metadata: ["error": "\(error)"])

@@ -2,6 +2,7 @@ import BackupCore
 import Foundation
 import Identifiers
 import StateStore
+import Waiting
 
 /// Takes one backup of a running cluster (`docs/internals/backups.md`).
 ///
@@ -206,7 +207,7 @@ struct BackupWriter: Sendable {
     private func following(_ archive: inout LogArchive, _ work: () async throws -> Void) async throws {
         let follower = Task { [archive] in
             var archive = archive
-            while (try? await Task.sleep(for: .seconds(5))) != nil {
+            await every(.seconds(5), sleepsFirst: true) {
                 // A persistent failure surfaces in the caller's next round.
                 _ = try? await archive.catchUp(marksTime: false)
             }

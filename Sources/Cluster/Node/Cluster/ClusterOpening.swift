@@ -2,6 +2,7 @@ import ClusterCertificates
 import Gateway
 import Glibc
 import Outcomes
+import Waiting
 
 /// Turns a single server into a one-node cluster that others can join (`docs/internals/raft.md`).
 ///
@@ -70,13 +71,14 @@ package enum ClusterOpening {
     static func announce(_ settings: ClusterSettings, _ administration: NodeAdministration) async {
         guard settings.origin == .single else { return }
         let change = ClusterChange.addLearner(node: settings.nodeID, address: settings.address.description)
-        repeat {
+        await waitUntil(pause: .milliseconds(50)) {
             let members = await administration.members()
             // A node that was removed later must not add itself again.
             guard members.isEmpty || members.contains(where: { $0.node == settings.nodeID && $0.address.isEmpty })
-            else { return }
-            if !members.isEmpty, await administration.change(change, timeout: .seconds(10)) == .done { return }
-        } while (try? await Task.sleep(for: .milliseconds(50))) != nil
+            else { return true }
+            if !members.isEmpty, await administration.change(change, timeout: .seconds(10)) == .done { return true }
+            return false
+        }
     }
 
     private static func plan(in folder: String) -> ClusterSettings? {

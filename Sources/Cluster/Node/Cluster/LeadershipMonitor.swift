@@ -3,6 +3,7 @@ import Logs
 import RaftCore
 import ReplicaCore
 import Synchronization
+import Waiting
 
 /// Transfers groups to their preferred leaders.
 final class LeadershipMonitor: Sendable {
@@ -28,10 +29,7 @@ final class LeadershipMonitor: Sendable {
     func stop() { task.withLock { $0 }?.cancel() }
 
     private func run() async {
-        while !Task.isCancelled {
-            await spreadLeaders()
-            try? await Task.sleep(for: .milliseconds(500))
-        }
+        await every(.milliseconds(500)) { await spreadLeaders() }
     }
 
     private func spreadLeaders() async {

@@ -6,6 +6,7 @@ import Outcomes
 import RaftCore
 import ReplicaCore
 import Synchronization
+import Waiting
 
 /// Keeps this node's view of itself in step with the cluster's list of members: enters its address there after a move,
 /// and finds out that it was removed, which Raft tells nobody.
@@ -17,7 +18,7 @@ struct MemberUpkeep: Sendable {
 
     /// Until the task is cancelled.
     func run() async {
-        while (try? await Task.sleep(for: .seconds(1))) != nil {
+        await every(.seconds(1), sleepsFirst: true) {
             let isLeader = groups.cluster.view.withLock { $0.isLeader }
             if isLeader || groups.cluster.lag.silence ?? .max <= ReplicaLag.silenceLimit {
                 note(remover: nil)

@@ -3,6 +3,7 @@ import Identifiers
 import RaftCore
 import ReplicaCore
 import Synchronization
+import Waiting
 
 /// The site and election priority of every known node (`docs/internals/raft.md`).
 ///
@@ -53,10 +54,8 @@ final class SiteDirectory: Sendable {
     /// For a decision by site. A node can be ready before its labels have arrived here, so this waits for those of the
     /// connected peers.
     func currentLabels(over link: ClusterLink) async -> [NodeID: NodeLabels] {
-        let deadline = ContinuousClock.now + .seconds(5)
-        while .now < deadline, !link.reach.connected.subtracting([link.node]).isSubset(of: state.withLock { $0.heard })
-        {
-            guard (try? await Task.sleep(for: .milliseconds(20))) != nil else { break }
+        await waitUntil(pause: .milliseconds(20), deadline: .now + .seconds(5)) {
+            link.reach.connected.subtracting([link.node]).isSubset(of: state.withLock { $0.heard })
         }
         return labels
     }
@@ -64,14 +63,14 @@ final class SiteDirectory: Sendable {
     /// Sends the labels to newly connected peers and saves changes, until cancelled.
     func run(link: ClusterLink, folder: String) async {
         let payload = ForwardedRequest.labels(labels[link.node] ?? .standard).encoded()
-        while (try? await Task.sleep(for: .milliseconds(500))) != nil {
+        await every(.milliseconds(500), sleepsFirst: true) {
             for peer in link.reach.connected where state.withLock({ $0.told.insert(peer).inserted }) {
                 link.ask(payload, of: peer, timeout: .seconds(5), as: RequestTicket()) { result in
                     guard case .failure = result else { return }
                     self.state.withLock { _ = $0.told.remove(peer) }
                 }
             }
-            guard !state.withLock({ exchange(&$0.isSaved, with: true) }) else { continue }
+            guard !state.withLock({ exchange(&$0.isSaved, with: true) }) else { return }
             let text = labels.sorted { $0.key < $1.key }.map { "\($0.key) \($0.value.text)\n" }.joined()
             do {
                 try await offload { try DataFolder.writeDurably(text, to: Self.fileName, in: folder) }

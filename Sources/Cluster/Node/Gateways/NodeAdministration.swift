@@ -6,6 +6,7 @@ import RaftCore
 import ReplicaCore
 import StateMachine
 import Synchronization
+import Waiting
 
 /// Executes operators' requests to the cluster.
 package struct NodeAdministration: ClusterAdministration {
@@ -147,10 +148,7 @@ package struct NodeAdministration: ClusterAdministration {
             case .remove(let node): !members.allMembers.contains(NodeID(node))
             }
         }
-        let deadline = ContinuousClock.now + .seconds(2)
-        while !runners.allSatisfy(isSeen), ContinuousClock.now < deadline, !Task.isCancelled {
-            try? await Task.sleep(for: Self.pause)
-        }
+        await waitUntil(pause: Self.pause, deadline: .now + .seconds(2)) { runners.allSatisfy(isSeen) }
     }
 
     package func chooseState(of node: UInt64, timeout: Duration) async -> RequestOutcome {

@@ -4,6 +4,7 @@ import InstanceRecords
 import Records
 package import StateMachine
 import StateStore
+import Waiting
 
 /// Answers queries from the group that owns the data, or from all groups of instances.
 package struct NodeQueries: QueryGateway {
@@ -87,15 +88,16 @@ package struct NodeQueries: QueryGateway {
 
     /// Definitions are read from group 1, so wait until it has received all deployments.
     private func waitForDefinitions(_ consistency: ReadConsistency) async throws {
-        let deadline = ContinuousClock.now + .seconds(5)
-        while consistency == .linearizable, placed.base.groups.placement.isBehind(EngineGroups.instances) {
-            guard ContinuousClock.now < deadline, (try? await Task.sleep(for: .milliseconds(20))) != nil else {
-                throw QueryError(
-                    .unavailable,
-                    "group 1 cannot be read: it lacks what was deployed while it had no leader; see "
-                        + "'thalweg cluster plan', or add ?consistency=stale"
-                )
-            }
+        guard consistency == .linearizable else { return }
+        let isCurrent = await waitUntil(pause: .milliseconds(20), deadline: .now + .seconds(5)) {
+            !placed.base.groups.placement.isBehind(EngineGroups.instances)
+        }
+        guard isCurrent else {
+            throw QueryError(
+                .unavailable,
+                "group 1 cannot be read: it lacks what was deployed while it had no leader; see "
+                    + "'thalweg cluster plan', or add ?consistency=stale"
+            )
         }
     }
 

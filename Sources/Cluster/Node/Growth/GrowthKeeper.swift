@@ -7,6 +7,7 @@ import Records
 package import ReplicaCore
 import StateMachine
 import Synchronization
+import Waiting
 
 /// Gives members their roles, and adds groups under load (`docs/internals/groups.md`). Only the leader of group 0 acts.
 /// `VoterPlanner` and `GroupGrowth` decide; a failed step is retried in a later pass.
@@ -51,10 +52,10 @@ package struct GrowthKeeper: Sendable {
     ///   - announce: gets a sentence about groups that were added.
     package mutating func run(isWaiting: () async -> Bool, announce: (String) -> Void) async {
         guard let link = base.link else { return }
-        while (try? await Task.sleep(for: Self.interval)) != nil {
+        await every(Self.interval, sleepsFirst: true) {
             guard base.groups.cluster.view.withLock({ $0.isReady }), base.groups.clusterLevel >= Self.level else {
                 memory = Memory()
-                continue
+                return
             }
             await arrangeVoters(link)
             if let text = await addGroups(link, isWaiting) { announce(text) }

@@ -2,6 +2,7 @@ import BackupCore
 import Identifiers
 import Logs
 import Synchronization
+import Waiting
 
 /// The switch that keeps a copy of a cluster from acting on the world (`docs/internals/backups.md`). Whatever calls,
 /// takes from or writes to something outside the cluster asks it first. Reading it never touches a disk.
@@ -187,7 +188,7 @@ package final class Hold: Sendable {
 
     /// Runs until it is cancelled.
     func retryFailedSaves() async {
-        while (try? await Task.sleep(for: .seconds(1))) != nil {
+        await every(.seconds(1), sleepsFirst: true) {
             if saveFailure != nil { try? await save() }
         }
     }

@@ -7,6 +7,7 @@ import RaftCore
 import Records
 import ReplicaCore
 import Synchronization
+import Waiting
 
 /// Passes the hold on to the other nodes, and lifts it for an operator. In a restored cluster, it also lifts it while
 /// the original is gone.
@@ -44,13 +45,13 @@ package final class HoldService: Sendable {
     }
 
     private func spread(over link: ClusterLink) async {
-        repeat {
+        await every(.milliseconds(200)) {
             let (record, connected) = (hold.file.record, link.reach.connected)
             let behind = told.withLock { told in connected.filter { told[$0] != record } }
             if !behind.isEmpty { await tell(Array(behind), over: link) }
             let mayWatch = bystanders.withLock { connected.subtracting($0) }.subtracting([base.node])
             hold.setWatched(hold.file.sighting != nil || !mayWatch.isEmpty)
-        } while (try? await Task.sleep(for: .milliseconds(200))) != nil
+        }
     }
 
     /// - Returns: the peers that have not answered.
@@ -82,9 +83,7 @@ package final class HoldService: Sendable {
     /// Every node looks into its own backup location for a running original. Only the node that was restored can
     /// conclude that it has stopped, since the same path may be another folder elsewhere.
     private func watchOriginal() async {
-        while hold.file.record == .joining {
-            guard (try? await Task.sleep(for: .milliseconds(200))) != nil else { return }
-        }
+        guard await waitUntil(pause: .milliseconds(200), isDone: { hold.file.record != .joining }) else { return }
         guard let clusterID = hold.file.record.originalID else { return }
         let sighting = hold.file.sighting
         var watches: [String: OriginalWatch] = [:]

@@ -2,6 +2,7 @@ import Identifiers
 import RaftCore
 import ReplicaCore
 import Synchronization
+import Waiting
 
 /// Keeps the leader of a group of instances from executing commands until it has what was deployed while the group had
 /// no leader (`docs/internals/groups.md`). `ClusterBacklog` decides.
@@ -40,8 +41,8 @@ struct LeaderCatchUp: Sendable {
         } while clock.now < deadline && !Task.isCancelled
         // The replica's index at its last read barrier.
         let wanted = cluster.vitals.lastReadIndex.withLock { $0 }
-        while groups.placement.backlog.withLock({ $0.index < wanted }), clock.now < deadline, !Task.isCancelled {
-            try? await Task.sleep(for: .milliseconds(1))
+        await waitUntil(pause: .milliseconds(1)) {
+            groups.placement.backlog.withLock { $0.index >= wanted } || clock.now >= deadline
         }
     }
 }

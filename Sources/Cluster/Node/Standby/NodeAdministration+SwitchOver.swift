@@ -5,6 +5,7 @@ import RaftCore
 import ReplicaCore
 import StateMachine
 import Synchronization
+import Waiting
 
 /// The planned switch-over to the standby site (`docs/internals/backups.md`).
 extension NodeAdministration {
@@ -82,14 +83,15 @@ extension NodeAdministration {
     private func awaitBacklog(of nodes: Set<NodeID>, hasVotes: Bool, until deadline: ContinuousClock.Instant) async
         -> String?
     {
-        let end = min(deadline, .now + .seconds(2))
-        while true {
-            var backlog = hasVotes ? nil : services.lazy.compactMap { $0.backlog(of: nodes) }.first
+        var backlog: String?
+        await waitUntil(pause: Self.pause, deadline: min(deadline, .now + .seconds(2))) {
+            backlog = hasVotes ? nil : services.lazy.compactMap { $0.backlog(of: nodes) }.first
             if backlog == nil, let group = groups.survey?.groupWithoutCopies(on: nodes) {
                 backlog = "it has no current copy of group \(group)"
             }
-            guard backlog != nil, .now < end, (try? await Task.sleep(for: Self.pause)) != nil else { return backlog }
+            return backlog == nil
         }
+        return backlog
     }
 
     /// How far a switch-over to these nodes has come.

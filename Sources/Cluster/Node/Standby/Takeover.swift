@@ -6,6 +6,7 @@ import Logs
 import RaftCore
 import ReplicaCore
 import StateMachine
+import Waiting
 
 /// Lets a standby node take over from a lost main site (`docs/internals/backups.md`).
 ///
@@ -102,8 +103,8 @@ package enum Takeover {
         // The operator may have changed their mind since an earlier process was asked.
         for name in [requestName, progressName, planName] { unlink("\(folder)/\(name)") }
         _ = try? await offload { try FolderReplacement.clear(.takeover, in: folder) }
-        while (try? await Task.sleep(for: .milliseconds(250))) != nil {
-            guard rename("\(folder)/\(requestName)", "\(folder)/\(progressName)") == 0 else { continue }
+        await waitUntil(pause: .milliseconds(250), sleepsFirst: true) {
+            guard rename("\(folder)/\(requestName)", "\(folder)/\(progressName)") == 0 else { return false }
             defer { unlink("\(folder)/\(progressName)") }
             for name in [failureName, confirmedName] { unlink("\(folder)/\(name)") }
             do {
@@ -112,12 +113,14 @@ package enum Takeover {
                 // A later epoch would discard all that the other node has acknowledged.
                 if let reason = replicas.base.link?.conflict.reason { throw NodeFailure(reason) }
                 try FolderReplacement.commit(.takeover, in: folder)
-                return logger.warning("took over from the main site")
+                logger.warning("took over from the main site")
+                return true
             } catch {
                 logger.error("cannot take over", metadata: ["error": "\(error)"])
                 _ = try? await offload { try FolderReplacement.clear(.takeover, in: folder) }
                 try? DataFolder.writeDurably("\(error)", to: failureName, in: folder)
             }
+            return false
         }
     }
 

@@ -4,6 +4,7 @@ import Health
 import Identifiers
 import Node
 import Synchronization
+import Waiting
 
 extension NodeHealth {
     /// A channel that is down for longer hears of it after the node's next start.
@@ -12,9 +13,7 @@ extension NodeHealth {
     /// In a restored cluster, clears the original's alarms once that has stopped.
     func clearOriginalAlarms(on base: NodeContext) async {
         // A node that joins learns of the original with the hold.
-        while base.hold.isHeld || !isInformed {
-            guard (try? await Task.sleep(for: .milliseconds(500))) != nil else { return }
-        }
+        guard await waitUntil(pause: .milliseconds(500), isDone: { !base.hold.isHeld && isInformed }) else { return }
         guard let original = OriginalCluster(of: base.hold, in: base.folder.path) else { return }
         let file = "\(original.asideFolder)/\(AlarmMemoryKeeper.fileName)"
         let found = try? await offload { (original.unreportedNodes, try? AlarmMemoryKeeper.read(file)?.memory) }

@@ -6,6 +6,7 @@ import Node
 import Outcomes
 import StateMachine
 import Synchronization
+import Waiting
 
 /// Serves nodes and alarms, and applies operators' changes.
 struct NodeHealth: HealthGateway {
@@ -33,14 +34,13 @@ struct NodeHealth: HealthGateway {
         let patience = Duration.milliseconds(StopCheck.patience)
         var check = StopCheck(stopping: node, in: picture)
         check.responded = await sensors.responders(among: check.witnesses, with: picture, timeout: patience)
-        let deadline = ContinuousClock.now + patience
-        while true {
+        var obstacles: [String] = []
+        await waitUntil(pause: .milliseconds(HealthMonitor.tickInterval), deadline: .now + patience) {
             let (picture, verdict) = runner.monitor.withLock { ($0.picture, $0.verdict) }
-            let obstacles = check.obstacles(picture, verdict)
-            guard !obstacles.isEmpty, ContinuousClock.now < deadline,
-                (try? await Task.sleep(for: .milliseconds(HealthMonitor.tickInterval))) != nil
-            else { return obstacles }
+            obstacles = check.obstacles(picture, verdict)
+            return obstacles.isEmpty
         }
+        return obstacles
     }
 
     func report(_ finding: Finding?, by reporter: String) { runner.reported.withLock { $0[reporter] = finding } }

@@ -8,6 +8,7 @@ import Identifiers
 import Node
 import Records
 import Synchronization
+import Waiting
 
 /// Fills this node's `FigureHistory`.
 package final class FigureRecorder: Sendable {
@@ -40,12 +41,12 @@ package final class FigureRecorder: Sendable {
 
     func run() async {
         let start = ContinuousClock.now
-        while (try? await Task.sleep(for: .seconds(1))) != nil {
-            guard let found = sources.withLock({ $0 }) else { continue }
+        await every(.seconds(1), sleepsFirst: true) {
+            guard let found = sources.withLock({ $0 }) else { return }
             let picture = found.health.picture
             let seconds = start.duration(to: .now) / Duration.seconds(1)
             state.withLock { $0.noteContacts(picture, at: date) }
-            guard FigureHistory.slot(at: seconds) > history.slot else { continue }
+            guard FigureHistory.slot(at: seconds) > history.slot else { return }
             let resources = await withTaskGroup(of: (NodeID, NodeResources?).self) { tasks in
                 for entry in picture.nodes where entry.heartbeat != nil {
                     tasks.addTask { (entry.node, await self.inspect(entry, with: found.inspection)) }

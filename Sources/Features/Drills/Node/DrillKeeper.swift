@@ -9,6 +9,7 @@ package import Logs
 package import Node
 import Outcomes
 import StateMachine
+import Waiting
 
 /// Sees to what a drill leaves behind, also one that has died: its alarm, and the way back from the standby site. Only
 /// the leader of group 0 acts, and every step may be repeated.
@@ -34,14 +35,13 @@ package struct DrillKeeper: Service {
 
     package func run() async throws {
         try? await untilStopRequested {
-            while true {
-                try await Task.sleep(for: Self.interval)
+            await every(Self.interval, sleepsFirst: true) {
                 let picture = health.picture
                 guard picture.leaders[.cluster] == picture.observer,
                     picture.nodes.allSatisfy({ $0.heartbeat?.supportedLevel ?? .max >= 4 }),
                     // A stale read wakes no group that is idle.
                     await !openDrills(.stale).isEmpty
-                else { continue }
+                else { return }
                 let drills = await openDrills(.linearizable)
                 for drill in drills { await tend(drill, among: drills) }
             }

@@ -14,6 +14,7 @@ import RunnersFeature
 import SelfRestart
 import StateMachine
 import Synchronization
+import Waiting
 
 /// What a restart in turn asks of a node. The answer is a `RestartReport`.
 struct RestartQuestion: Codable, Sendable {
@@ -93,7 +94,7 @@ final class RestartAgent: NodeService {
 
     func run() async {
         var drills: [OpenDrill] = []
-        while (try? await Task.sleep(for: .seconds(1))) != nil {
+        await every(.seconds(1), sleepsFirst: true) {
             let text = "The feature level is kept at \(node.groups.clusterLevel), so the upgrade is not finished."
             let isKept = node.groups.cluster.view.withLock { $0.keepsLevel }
             let finding = isKept ? AlarmKind.levelKept.finding(.warning, "cluster", text) : nil

@@ -5,6 +5,7 @@ import Node
 import Outcomes
 import StateMachine
 import Synchronization
+import Waiting
 
 /// A reverted cluster has no batch from the period that it has lost, so times tell the histories apart
 /// (`docs/internals/events.md`).
@@ -32,9 +33,8 @@ extension EventReader {
     package func run() async {
         guard let reverts = histories.withLock({ $0 })?.reverts else { return }
         for await moment in reverts {
-            while (try? await announce(losing: moment)) != true {
-                guard (try? await Task.sleep(for: .seconds(2))) != nil else { return }
-            }
+            let isAnnounced = await waitUntil(pause: .seconds(2)) { (try? await announce(losing: moment)) == true }
+            guard isAnnounced else { return }
         }
     }
 

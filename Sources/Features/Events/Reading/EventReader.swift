@@ -5,6 +5,7 @@ package import Identifiers
 package import Node
 import StateMachine
 import Synchronization
+import Waiting
 
 /// Events that follow a cursor.
 package struct EventBatch: Sendable {
@@ -47,13 +48,13 @@ package final class EventReader: NodeService {
 
     /// Waits a moment for the state of group 0.
     package func ancestry() async throws -> Ancestry {
-        let deadline = ContinuousClock.now + Self.patience
-        while true {
-            if let ancestry = streams[0].ancestry { return ancestry }
-            guard .now < deadline, (try? await Task.sleep(for: Self.pace)) != nil else {
-                throw EventStreamError.unavailable("group 0 has not started on this node yet")
-            }
+        var ancestry: Ancestry?
+        await waitUntil(pause: Self.pace, deadline: .now + Self.patience) {
+            ancestry = streams[0].ancestry
+            return ancestry != nil
         }
+        guard let ancestry else { throw EventStreamError.unavailable("group 0 has not started on this node yet") }
+        return ancestry
     }
 
     /// The same cursor in this cluster's history, which a restore may have changed.

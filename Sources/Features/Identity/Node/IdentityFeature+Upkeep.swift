@@ -5,6 +5,7 @@ import Gateway
 import Health
 package import Logs
 package import Node
+import Waiting
 
 extension IdentityFeature {
     /// Watches the directory, and acts for the node's machine and its runner, until the task is cancelled.
@@ -21,7 +22,7 @@ extension IdentityFeature {
         let id = await node.status.clusterStatus().nodeID
         var known: [String] = []
         var pause = Duration.zero
-        repeat {
+        await every(pause) {
             let (problems, isUsable, isRefused) = await directory.problems()
             // Repeating a wrong password would lock the account.
             pause = .seconds(isRefused ? 3_600 : 60)
@@ -33,6 +34,6 @@ extension IdentityFeature {
             let summary = "Node \(id) cannot use \(subject): \(problems.joined(separator: "; "))."
             let finding = AlarmKind.directoryFailing.finding(isUsable ? .warning : .critical, "node-\(id)", summary)
             health?.report(problems.isEmpty ? nil : finding, by: finding.id)
-        } while (try? await Task.sleep(for: pause)) != nil
+        }
     }
 }

@@ -7,6 +7,7 @@ import Logs
 import Node
 import Outcomes
 import StateMachine
+import Waiting
 
 /// Carries out what `thalweg admin reset-password` leaves in the data folder.
 struct PasswordResets: Sendable {
@@ -17,13 +18,13 @@ struct PasswordResets: Sendable {
         let path = "\(node.folder.path)/\(PasswordReset.fileName)"
         // Nobody waits for a request from before the start, which may have come with a copy of the folder.
         unlink(path)
-        while (try? await Task.sleep(for: .seconds(1))) != nil {
+        await every(.seconds(1), sleepsFirst: true) {
             let bytes = try? await offload { () -> [UInt8]? in
                 guard let bytes = try DataFolder.readFile(path, limit: 1 << 16), unlink(path) == 0 else { return nil }
                 return bytes
             }
             guard let bytes, let request = try? JSONDecoder().decode(PasswordReset.self, from: Data(bytes)) else {
-                continue
+                return
             }
             let result = request.id + (await failure(of: request).map { " " + $0 } ?? "")
             try? await offload { [folder = node.folder.path] in

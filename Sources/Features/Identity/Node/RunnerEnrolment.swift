@@ -8,6 +8,7 @@ import Logs
 import Node
 import Outcomes
 import StateMachine
+import Waiting
 
 /// Registers the token that the package has given to this machine's runner. The package cannot do that itself: it must
 /// leave the data folder empty, since the machine may yet join a cluster.
@@ -21,9 +22,8 @@ struct RunnerEnrolment: Sendable {
         guard let id = token.wholeMatch(of: /thw_([0-9a-f]{16})_[0-9a-f]{64}/)?.1 else {
             return logger.error("the runner's token is malformed; delete the file", metadata: ["path": "\(path)"])
         }
-        while await !register(token, id: String(id)) {
-            guard (try? await Task.sleep(for: .milliseconds(250))) != nil else { return }
-        }
+        let isRegistered = await waitUntil(pause: .milliseconds(250)) { await register(token, id: String(id)) }
+        guard isRegistered else { return }
         unlink(path)
         logger.notice("registered the token of this machine's runner")
     }

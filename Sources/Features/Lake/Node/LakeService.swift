@@ -13,6 +13,7 @@ import LakeTables
 import Node
 import ProcessKit
 import Synchronization
+import Waiting
 
 /// Runs the lake's writer while this node leads group 0, forwards orders to it, and raises the lake's alarm.
 final class LakeService: NodeService {
@@ -79,8 +80,8 @@ final class LakeService: NodeService {
     func run() async {
         // A disk that hangs stops the writer, but not the alarm.
         async let watching: Void = watch()
-        repeat {
-            guard isLeading, let reader = neighbours.withLock({ $0.reader }) else { continue }
+        await every(.milliseconds(100)) {
+            guard isLeading, let reader = neighbours.withLock({ $0.reader }) else { return }
             progress.withLock { $0 = Progress(since: settings.now) }
             var pump = LakePump(self, reader)
             await pump.run()
@@ -88,19 +89,20 @@ final class LakeService: NodeService {
             for pending in orders.withLock({ $0.takeAll() }) {
                 pending.finish(.failed("Another node is becoming the writer. Try again"))
             }
-        } while (try? await Task.sleep(for: .milliseconds(100))) != nil
+        }
         await watching
     }
 
     /// Rows that wait for their commit would be lost with a restart once their events are gone.
     func prepareForExpiry() async {
         var failures = 0
-        repeat {
-            if case .done = await perform(LakeOrder(.flush)) { return }
+        await waitUntil(pause: .milliseconds(500)) {
+            if case .done = await perform(LakeOrder(.flush)) { return true }
             // Without a writer it keeps waiting, since one may be elected any moment.
             if case .done = await perform(LakeOrder(.status)) { failures += 1 }
-            if failures == 3 { return }
-        } while (try? await Task.sleep(for: .milliseconds(500))) != nil
+            if failures == 3 { return true }
+            return false
+        }
     }
 
     // MARK: Reverts
@@ -205,7 +207,7 @@ final class LakeService: NodeService {
     private func watch() async {
         let (queue, limit) = (BlockingQueue(), settings.every.components.seconds * 1_000 + Self.lagLimit)
         var isMarked = false
-        while (try? await Task.sleep(for: .seconds(isMarked && !isLeading ? 5 : 1))) != nil {
+        await every(.seconds(isMarked && !isLeading ? 5 : 1), sleepsFirst: true) {
             var (trouble, ownLag) = (String?.none, Int64?.none)
             switch await perform(LakeOrder(.status)) {
             case .failed(let reason): trouble = reason

@@ -10,6 +10,7 @@ import Objects
 import Records
 import StateMachine
 import Synchronization
+import Waiting
 
 /// Watches the bucket from every node. The leader of the objects' group also deletes the chunks that nobody needs any
 /// more, and notices those that are missing (`docs/internals/objects.md`).
@@ -52,7 +53,7 @@ final class BucketSweeper: Sendable {
     // MARK: Until the task is cancelled
 
     func watch() async {
-        while (try? await Task.sleep(for: .seconds(1))) != nil {
+        await every(.seconds(1), sleepsFirst: true) {
             var trouble: String?
             do { try await store.check() } catch { trouble = "Node \(base.node) cannot use the object store. \(error)" }
             report(trouble, .critical, from: "node-\(base.node)")
@@ -62,18 +63,18 @@ final class BucketSweeper: Sendable {
 
     func watchForTakeover() async {
         guard store.bucket != nil, base.link != nil else { return }
-        repeat {
+        await every(.seconds(base.hasStandby ? 5 : 60)) {
             // `watch` reports a bucket that cannot be read.
             try? await store.lookForTakeover()
-        } while (try? await Task.sleep(for: .seconds(base.hasStandby ? 5 : 60))) != nil
+        }
     }
 
     func run() async {
         guard let bucket = store.bucket else { return }
         var due = ContinuousClock.now
-        while (try? await Task.sleep(for: .seconds(1))) != nil {
+        await every(.seconds(1), sleepsFirst: true) {
             if !isLeading { report(nil, .warning, from: "bucket") }
-            guard isLeading, !base.hold.isHeld, case let start = ContinuousClock.now, start >= due else { continue }
+            guard isLeading, !base.hold.isHeld, case let start = ContinuousClock.now, start >= due else { return }
             do {
                 let finding = try await sweep(bucket)
                 report(finding?.text, finding?.severity ?? .warning, from: "bucket")

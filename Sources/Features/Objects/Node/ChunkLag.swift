@@ -5,6 +5,7 @@ import Identifiers
 import Node
 import Objects
 import Synchronization
+import Waiting
 
 /// The chunks that this node should have and has not yet, and since when. They travel beside the log, so a node can
 /// have every entry and still be far behind.
@@ -42,7 +43,7 @@ final class ChunkLag: Sendable {
 
     /// Reports an abnormal lag until the task is cancelled.
     func watch(node: NodeID, store: ChunkStore, _ health: (any HealthGateway)?) async {
-        while (try? await Task.sleep(for: Self.limit)) != nil {
+        await every(Self.limit, sleepsFirst: true) {
             let reason = self.reason(node: node)
             // The upload that announced a chunk may have been given up.
             if reason != nil { store.wantRound() }

@@ -5,6 +5,7 @@ import Node
 import Objects
 import StateMachine
 import Synchronization
+import Waiting
 
 /// Ensures that this node has intact copies of the chunks that it should have, and no others. It keeps no state between
 /// rounds, so a missed upload, a snapshot, a new disk and a damaged file are all repaired in the same way.
@@ -34,11 +35,11 @@ struct ChunkReconciler: Sendable {
     /// Until the task is cancelled.
     func run() async {
         var (seen, due, rest) = (outlook, ContinuousClock.now + interval, Duration.zero)
-        while (try? await Task.sleep(for: max(rest, .seconds(1)))) != nil {
+        await every(max(rest, .seconds(1)), sleepsFirst: true) {
             let (now, isWanted) = (outlook, store.takeRoundRequest())
             rest = .zero
             ChunkBufferPool.trim()
-            guard isWanted || now != seen || .now >= due else { continue }
+            guard isWanted || now != seen || .now >= due else { return }
             // After a change the state here may still be catching up, and look as if there were no objects.
             (seen, due) = (now, .now + (now == seen && !isWanted ? interval : min(interval, .seconds(10))))
             do {

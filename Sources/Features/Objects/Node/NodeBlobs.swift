@@ -5,6 +5,7 @@ import Objects
 import Outcomes
 import StateMachine
 import Synchronization
+import Waiting
 
 /// Stores and reads the content of large objects for clients.
 struct NodeBlobs: BlobGateway {
@@ -66,7 +67,7 @@ private final class NodeUpload: BlobUpload {
         self.place = place
         self.blobs = blobs
         renewal = Task.detached {
-            while (try? await Task.sleep(for: .milliseconds(UploadRecord.lease / 6))) != nil {
+            await every(.milliseconds(UploadRecord.lease / 6), sleepsFirst: true) {
                 _ = await blobs.commands.submit(Command(RenewUpload(key)), options: RequestOptions())
             }
         }
@@ -143,7 +144,7 @@ private final class NodeUpload: BlobUpload {
         renewal.cancel()
         Task.detached { [self] in
             // Slow nodes still fetch from this one, and would pin what the rounds below are to collect.
-            while progress.withLock({ $0.open }) > 0 { try? await Task.sleep(for: .milliseconds(20)) }
+            await waitUntil(pause: .milliseconds(20)) { progress.withLock { $0.open <= 0 } }
             // If this fails, the lease runs out.
             _ = await blobs.commands.submit(Command(EndUpload(key)), options: RequestOptions())
             let behind =

@@ -5,6 +5,7 @@ import Node
 import Records
 import StateStore
 import Synchronization
+import Waiting
 
 /// Counts the jobs that further runners could do, in the groups' saved states (`docs/internals/runners.md`).
 final class BacklogCounter: Sendable {
@@ -74,7 +75,7 @@ final class BacklogCounter: Sendable {
 
     func run() async {
         var pause = Duration.seconds(1)
-        while (try? await Task.sleep(for: pause)) != nil {
+        await every(pause, sleepsFirst: true) {
             let start = ContinuousClock.now
             var all: [JobDemand] = []
             for (group, view) in node.groups.views where view.isLeader && group != .cluster {

@@ -13,6 +13,7 @@ import Records
 import Runners
 import StateMachine
 import Synchronization
+import Waiting
 
 /// On the leader of group 1, deletes the files, bindings and locks of runs that have ended, and raises the alarms
 /// about runners. Those runs may be in other groups, so group 1 cannot do this by itself.
@@ -33,11 +34,11 @@ final class RunFileKeeper: NodeService {
     func run() async {
         var reported: [Finding] = []
         var due = ContinuousClock.now + Self.interval
-        while (try? await Task.sleep(for: .seconds(2))) != nil {
+        await every(.seconds(2), sleepsFirst: true) {
             let start = ContinuousClock.now
             // An upgrade ends this finding, which must not outlast it.
             guard start >= due || reported.contains(where: { $0.isOf(.runnerOutdated) }) else {
-                continue
+                return
             }
             let isLeader = node.groups.views.contains { $0.group == ObjectUpkeep.home && $0.view.isLeader }
             do {

@@ -5,6 +5,7 @@ package import Objects
 import Schedules
 import StateMachine
 import Synchronization
+import Waiting
 
 /// Stores a file as a new object, once however often it is called, and returns the path of that version.
 package typealias ObjectStoring =
@@ -36,8 +37,8 @@ package struct DropFolders: Sendable {
         // The schedules that take no files any more, but may have claimed some, and whether that is certain.
         var ended: [ScheduleAddress: Bool] = [:]
         let found = Leftovers(below: root)
-        repeat {
-            guard let current = isHeld() ? [] : await subjects() else { continue }
+        await every(.seconds(1)) {
+            guard let current = isHeld() ? [] : await subjects() else { return }
             for schedule in found.take() { ended[schedule] = ended[schedule] ?? false }
             for subject in watches.keys where subject.trigger != nil { ended[subject.schedule] = true }
             for subject in current { ended[subject.schedule] = nil }
@@ -52,7 +53,7 @@ package struct DropFolders: Sendable {
                     await watch.run()
                 }
             }
-        } while (try? await Task.sleep(for: .seconds(1))) != nil
+        }
         for watch in watches.values { watch.cancel() }
     }
 

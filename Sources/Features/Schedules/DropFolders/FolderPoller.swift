@@ -6,6 +6,7 @@ import Outcomes
 import ProcessKit
 import Schedules
 import StateMachine
+import Waiting
 
 /// Scans the folder of one schedule once a second, because network folders announce no changes. `.work` is its only
 /// state, so after a crash it continues with the files there (`docs/internals/runners.md`).
@@ -69,7 +70,7 @@ struct FolderPoller {
     mutating func run() async {
         guard subject.trigger != nil else { return await windUp() }
         var (trouble, lastWorked) = (String?.none, ContinuousClock.now)
-        repeat {
+        await every(.seconds(1)) {
             await announce()
             do {
                 try await inspect()
@@ -80,19 +81,20 @@ struct FolderPoller {
             } catch {}
             let problem = trouble ?? awaited.map { "'\($0)' waits, because it is still open for writing" }
             await report(problem.map { "in \(path): \($0)" }, isLasting: .now - lastWorked >= Self.patience)
-        } while (try? await Task.sleep(for: .seconds(1))) != nil
+        }
     }
 
     private mutating func windUp() async {
-        repeat {
+        await waitUntil(pause: .seconds(isOwn ? 2 : 60)) {
             let path = path
             // A link may lead to the folder of the trigger's successor, whose claims must stay.
             let kind = try? await blocking { DropFolder.kind(of: path) }
-            guard let kind, kind != 0 else { return }
+            guard let kind, kind != 0 else { return true }
             mayGiveBack = kind == S_IFDIR
             // A failure shows on no schedule, and the next round tries again.
-            if (try? await inspect()) != nil, offers.isEmpty { return }
-        } while (try? await Task.sleep(for: .seconds(isOwn ? 2 : 60))) != nil
+            if (try? await inspect()) != nil, offers.isEmpty { return true }
+            return false
+        }
     }
 
     private mutating func announce() async {

@@ -7,6 +7,7 @@ import Outcomes
 import Records
 import Schedules
 import StateMachine
+import Waiting
 
 /// Whether the server isolates tenants. Otherwise a tenant's id need not name a tenant that exists.
 package struct TenantIsolation: Sendable {
@@ -34,14 +35,14 @@ struct TenantMonitor {
 
     /// Until its task is cancelled.
     mutating func run(isLeader: () -> Bool) async {
-        var rest: Duration
-        repeat {
+        var rest = Duration.zero
+        await every(rest) {
             let registry = identities.lastKnown
             guard isLeader(), registry.isSetUp, !node.hold.isHeld else {
                 reviewed = nil
                 limited = nil
                 rest = .seconds(1)
-                continue
+                return
             }
             let start = ContinuousClock.now
             let tenants = registry.entities.filter { $0.entity.kind == .tenant && $0.entity.name != defaultTenantID }
@@ -50,7 +51,7 @@ struct TenantMonitor {
             await applyQuotas(of: tenants)
             // Measuring a large tenant is expensive.
             rest = min(max(Self.pace, (ContinuousClock.now - start) * 4), .seconds(10))
-        } while (try? await Task.sleep(for: rest)) != nil
+        }
     }
 
     /// - Returns: false if it has to be repeated.

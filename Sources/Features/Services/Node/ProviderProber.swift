@@ -7,6 +7,7 @@ import ProcessEngine
 import ServiceDescriptions
 import SubscriptionsFeature
 import Synchronization
+import Waiting
 
 /// Sends the health probes of providers while this node leads group 0, and reports each change of a verdict.
 final class ProviderProber: NodeService {
@@ -82,7 +83,7 @@ final class ProviderProber: NodeService {
     /// A report that is lost is sent again after the next probe, because the verdicts come from the state.
     private func watch(_ target: Target) async {
         var failures = 0
-        repeat {
+        await every(.milliseconds(target.probe.interval)) {
             let verdict = await probe(target)
             guard !Task.isCancelled else { return }
             failures = verdict?.isDown == true ? failures + 1 : 0
@@ -93,7 +94,7 @@ final class ProviderProber: NodeService {
             } else if let known {
                 await report(.delete, known)
             }
-        } while (try? await Task.sleep(for: .milliseconds(target.probe.interval))) != nil
+        }
     }
 
     /// Nil if the provider answers with a status of 2xx.

@@ -10,6 +10,7 @@ import ReplicaCore
 import SettingLayers
 import StateMachine
 import Synchronization
+import Waiting
 
 /// Keeps a node's copy of the settings up to date, and compares the nodes (`docs/internals/node.md`).
 final class SettingsKeeper: Sendable {
@@ -130,17 +131,15 @@ final class SettingsKeeper: Sendable {
 
     func watch(reportingTo health: any HealthGateway) {
         let task = Task {
-            while await !catchUp() {
-                guard (try? await Task.sleep(for: .milliseconds(100))) != nil else { return }
-            }
+            guard await waitUntil(pause: .milliseconds(100), isDone: { await catchUp() }) else { return }
             var reported: Set<String> = []
-            repeat {
+            await every(Self.roundInterval) {
                 if local.problem != nil || committed.latest != local.layers.stored { await catchUp() }
                 let found = ownFindings + (await differences(health.picture))
                 for id in reported.subtracting(found.map(\.id)) { health.report(nil, by: id) }
                 for finding in found { health.report(finding, by: finding.id) }
                 reported = Set(found.map(\.id))
-            } while (try? await Task.sleep(for: Self.roundInterval)) != nil
+            }
         }
         state.withLock { $0.task = task }
     }

@@ -14,6 +14,7 @@ import Records
 import SettingLayers
 import SetupKeys
 import StateMachine
+import Waiting
 
 /// Renews the node's certificate, keeps its keyring the same as the other members', and notices a stale recovery kit.
 actor KeyKeeper: NodeService {
@@ -81,8 +82,8 @@ actor KeyKeeper: NodeService {
         let start = ContinuousClock.now
         let pause = min(Duration.seconds(5), .seconds(keys.keyring.certificateSeconds) / 10)
         var lastFailure: String?
-        while (try? await Task.sleep(for: pause)) != nil {
-            guard reload != nil else { continue }
+        await every(pause, sleepsFirst: true) {
+            guard reload != nil else { return }
             do {
                 try adopt(keys.keyring)
                 lastFailure = nil

@@ -9,6 +9,7 @@ import Node
 import OutboundHTTP
 import StateMachine
 import Subscriptions
+import Waiting
 
 /// Raises the alarms of one subscription, and moves an idle one past the events that it does not want.
 struct LagMonitor {
@@ -20,10 +21,10 @@ struct LagMonitor {
     func run() async {
         let interval = Duration.milliseconds(min(max(row.settings.lagAlarm / 4, 1_000), 30_000))
         var savedAt = ContinuousClock.now
-        repeat {
+        await every(interval) {
             guard let row = await context.send(ReadSubscription(row.address, .settings))?.rows.first,
                 row.epoch == self.row.epoch, let cursor = row.position
-            else { continue }
+            else { return }
             var failure = row.isPaused ? row.failure.map { "It is paused: \($0)." } : nil
             if row.deadLetters > 0 { failure = failure ?? "It has dead letters: \(row.deadLetters)." }
             do {
@@ -48,10 +49,10 @@ struct LagMonitor {
             } catch EventStreamError.expired {
                 failure = EventSubscriptionRecord.expiryAdvice + "."
             } catch {
-                continue
+                return
             }
             report(.subscriptionFailing, failure)
-        } while (try? await Task.sleep(for: interval)) != nil
+        }
         report(.subscriptionLag, nil)
         report(.subscriptionFailing, nil)
     }

@@ -9,6 +9,7 @@ import Records
 import StateMachine
 import Subscriptions
 import Synchronization
+import Waiting
 
 /// Delivers the events of one subscription to its webhook: at least once, and in order for each instance.
 final class WebhookDelivery: Sendable {
@@ -233,13 +234,13 @@ final class WebhookDelivery: Sendable {
 
     private func keepSaving() async {
         var (saved, savedAt) = ((finished: 0, failure: row.failure), ContinuousClock.now)
-        while (try? await Task.sleep(for: Self.saving)) != nil {
+        await every(Self.saving, sleepsFirst: true) {
             // The receiver takes other events, and refuses the one that they all wait behind.
             if let number = progress.withLock({ $0.blocker }) {
                 _ = await skip { $0.item.number == number && $0.failure.isClientError }
             }
             let current = progress.withLock { (finished: $0.finished, failure: $0.failure) }
-            guard current != saved || ContinuousClock.now - savedAt >= DeliveryContext.idleSaving else { continue }
+            guard current != saved || ContinuousClock.now - savedAt >= DeliveryContext.idleSaving else { return }
             if await save() { (saved, savedAt) = (current, .now) }
         }
     }

@@ -1,6 +1,7 @@
 import JSON
 import OutboundHTTP
 import Synchronization
+import Waiting
 
 /// Learns a cluster's members from the node that a connection uses, and hands them to its rotation.
 final class MemberDiscovery: Sendable {
@@ -56,9 +57,9 @@ final class MemberDiscovery: Sendable {
     /// Keeps the members up to date, until its task is cancelled.
     func run(on connection: ServerConnection) async {
         var pause = Duration.milliseconds(200)
-        while (try? await Task.sleep(for: pause)) != nil {
+        await every(pause, sleepsFirst: true) {
             // A worker's first poll may stay open for long.
-            guard self.state.withLock({ $0.isWelcome }) ?? self.watch.hasLongWait else { continue }
+            guard self.state.withLock({ $0.isWelcome }) ?? self.watch.hasLongWait else { return }
             let soon = min(max(Self.retry, pause * 2), Self.refresh)
             do {
                 pause = try await self.learn(on: connection) ? Self.refresh : soon

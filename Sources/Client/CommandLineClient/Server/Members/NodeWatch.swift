@@ -4,6 +4,7 @@ import JSON
 import OutboundHTTP
 import ProcessKit
 import Synchronization
+import Waiting
 
 /// Tells a frozen node from one that holds a request open on purpose, by asking it something that needs no waiting.
 /// Its questions carry no credentials (`docs/internals/networking.md`).
@@ -103,7 +104,7 @@ final class NodeWatch: Sendable {
 
     /// Looks after the nodes that have open requests, until its task is cancelled.
     func run() async {
-        while (try? await Task.sleep(for: Self.interval)) != nil {
+        await every(Self.interval, sleepsFirst: true) {
             let waits = self.state.withLock { $0.waits.values.filter { $0.since + Self.interval < .now } }
             await withDiscardingTaskGroup { group in
                 for address in Set(waits.map(\.address)) {

@@ -1,0 +1,53 @@
+import Testing
+import Waiting
+
+@Suite struct RepetitionTests {
+    private static func cancelOwnTask() { withUnsafeCurrentTask { $0?.cancel() } }
+
+    @Test(arguments: [false, true])
+    func `rounds and pauses alternate until the task is cancelled`(sleepsFirst: Bool) async {
+        let steps = await Task {
+            var steps: [String] = []
+            func pause() -> Duration {
+                steps.append("pause")
+                return .milliseconds(1)
+            }
+            await every(pause(), sleepsFirst: sleepsFirst) {
+                if steps.contains("work") { Self.cancelOwnTask() }
+                steps.append("work")
+            }
+            return steps
+        }.value
+
+        #expect(steps == (sleepsFirst ? ["pause"] : []) + ["work", "pause", "work", "pause"])
+    }
+
+    @Test func `a wait ends with the look that succeeds`() async {
+        var looks = 0
+        let isDone = await waitUntil(pause: .milliseconds(1)) {
+            looks += 1
+            return looks == 3
+        }
+
+        #expect(isDone)
+        #expect(looks == 3)
+    }
+
+    @Test func `a wait whose deadline has passed looks once`() async {
+        var looks = 0
+        let isDone = await waitUntil(pause: .seconds(60), deadline: .now) {
+            looks += 1
+            return false
+        }
+
+        #expect(!isDone)
+        #expect(looks == 1)
+    }
+
+    @Test func `a cancelled wait fails`() async {
+        let wait = Task { await waitUntil(pause: .seconds(600)) { false } }
+        wait.cancel()
+
+        #expect(await !wait.value)
+    }
+}
