@@ -4,20 +4,16 @@ import Gateway
 import Identifiers
 import Logs
 import RaftCore
-import Records
 import ReplicaCore
 import Synchronization
 import Waiting
 
 /// Drives the node's `ClockKeeper`: corrects the date, allows expiry, and bars a node with a wrong date from leading.
 final class ClockMonitor: NodeService, ClockGateway {
-    /// Passes an operator's confirmation on; answered with 1 if the node has accepted it.
-    private struct ConfirmRequest: PeerRequest {
+    /// Passes an operator's confirmation on; the answer is whether the node has accepted it.
+    private struct ConfirmRequest: EmptyPeerRequest {
+        typealias Answer = Bool
         static let kind: UInt8 = 120
-
-        init() {}
-        init(from reader: inout ByteReader, group: GroupID) {}
-        func write(to writer: inout ByteWriter) {}
     }
 
     private let base: NodeBase
@@ -67,6 +63,7 @@ final class ClockMonitor: NodeService, ClockGateway {
 
     private func watch() async {
         var wasHeld = clock.isExpiryHeld
+        // Often at first: the node may not lead until its clock is checked.
         await every(.milliseconds(right.isClockKnown ? 500 : 20)) {
             compare(with: await base.link?.status() ?? [])
             // By itself, a history may not look for expired partitions again for a minute.
@@ -74,7 +71,6 @@ final class ClockMonitor: NodeService, ClockGateway {
             if wasHeld, !isHeld { for runner in base.groups.hosted { runner.history?.wake() } }
             wasHeld = isHeld
             if let record = keeper.withLock({ $0?.record }) { file.keep(record) }
-            // Often at first: the node may not lead until its clock is checked.
         }
     }
 
@@ -124,15 +120,13 @@ final class ClockMonitor: NodeService, ClockGateway {
         var nodes = [base.node]
         for member in base.groups.membership.configuration.allMembers where member != base.node {
             guard let link = base.link, link.reach.includes(member) else { continue }
-            let answer = try? await link.request(ConfirmRequest().encoded(), to: member, timeout: .seconds(2))
-            if answer == [1] { nodes.append(member) }
+            let isAccepted = try? await link.ask(ConfirmRequest(), of: member, timeout: .seconds(2))
+            if isAccepted == true { nodes.append(member) }
         }
         return ConfirmedTime(time: clock.date.rawValue, nodes: nodes.sorted().map(\.rawValue))
     }
 
-    var peerHandlers: [PeerHandler] {
-        [PeerHandler(ConfirmRequest.self) { [self] _, incoming in incoming.reply([confirmOwn() ? 1 : 0]) }]
-    }
+    var peerHandlers: [PeerHandler] { [.atOnce(ConfirmRequest.self) { [self] _, _ in confirmOwn() }] }
 
     private func confirmOwn() -> Bool {
         var isAccepted = false

@@ -58,9 +58,10 @@ struct ClusterParts: Sendable {
                 blame: base.blame,
                 comparison: base.comparisonAnswers,
                 queries: PlacedQueries(base: base),
-                inspection: NodeInspection(context: context),
                 catalogue: link.schema.catalogue,
-                handlers: PeerRequests.handlers(of: services),
+                handlers: PeerRequests.table(
+                    of: services.flatMap(\.peerHandlers) + NodeInspection(context: context).peerHandlers
+                ),
                 reports: base.reports,
                 clock: base.clock,
                 logger: logger

@@ -4,7 +4,6 @@ package import HTTPAPI
 package import Lifecycle
 import Logs
 package import Node
-import Waiting
 
 /// How `serve` is to start one node of a server in test mode.
 package struct TestNodePlan: Sendable {
@@ -49,9 +48,8 @@ package struct TestNode: Sendable {
         self.plan = plan
         self.commands = RecordedCommands(node.commands)
         self.front = front(self.commands)
-        await waitUntil(pause: .milliseconds(5), deadline: .now + .seconds(30)) {
-            await node.status.notReadyReason() == nil
-        }
+        let end = ContinuousClock.now + .seconds(30)
+        while await node.status.notReadyReason() != nil, .now < end { try? await Task.sleep(for: .milliseconds(5)) }
     }
 
     mutating func begin(on port: Int, logger: Logger) {

@@ -81,7 +81,6 @@ final class SupervisedPlugin: Sendable {
         await withTaskCancellationHandler(operation: { await task.value }, onCancel: { task.cancel() })
     }
 
-    /// - Returns: false if the task is cancelled.
     private func keep(_ keeper: PluginSupervisor, _ worker: @escaping PluginSupervisor.Worker) async {
         var failures: Int64 = 0
         while !self.isRetired, !Task.isCancelled {

@@ -63,7 +63,6 @@ import Testing
             ),
             .compareState(group: 1, session: .max, .values(table: "job", keys: [RowKey([.integer(7)])])),
             .signOfLife, .wake(group: 3), .snapshotAnnounced(group: 2, draft: [1, 2]),
-            .figuresWanted, .logWanted(after: 12),
         ]
         for request in requests {
             #expect(try ForwardedRequest(decoding: request.encoded(), by: .installed) == request)

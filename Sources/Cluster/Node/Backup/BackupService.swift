@@ -242,22 +242,21 @@ final class BackupService: Sendable {
         var archive: LogArchive?
         var due = ContinuousClock.now
         var groupCount = access.base.groups.placement.visibleCount
-        var isLast = false
         defer { state.withLock { $0.isArchiveClosed = true } }
-        while !isLast, (try? await Task.sleep(for: .milliseconds(200))) != nil {
-            isLast = state.withLock { $0.isStopping }
+        await waitUntil(pause: .milliseconds(200), sleepsFirst: true) {
+            let isLast = state.withLock { $0.isStopping }
             let isAwaited = state.withLock { $0.awaitsLastRound }
             defer { if isAwaited { state.withLock { $0.awaitsLastRound = false } } }
             guard !access.base.hold.isHeld else {
                 // The archive's delay counts from the end of the hold.
                 state.withLock { $0.lastArchived = .now }
-                continue
+                return isLast
             }
             let count = access.base.groups.placement.visibleCount
             // A new group's log is retained for the archive only once a round has asked for it.
             if count != groupCount { (groupCount, due) = (count, min(due, .now + .seconds(1))) }
             let (newest, followed) = state.withLock { ($0.status.backups.last?.name, $0.followed) }
-            guard isLast || isAwaited || newest != followed || ContinuousClock.now >= due else { continue }
+            guard isLast || isAwaited || newest != followed || ContinuousClock.now >= due else { return isLast }
             due = .now + interval
             // A node that stops last has no quorum to wait for.
             let confirms = !isLast || access.hasQuorum
@@ -265,7 +264,7 @@ final class BackupService: Sendable {
                 archive = nil
                 state.withLock { ($0.followed, $0.status.archiveFailure) = (newest, nil) }
             }
-            guard let newest else { continue }
+            guard let newest else { return isLast }
             do {
                 if archive == nil { archive = try await resume(newest) }
                 archive?.confirms = confirms
@@ -284,6 +283,7 @@ final class BackupService: Sendable {
                 if error is LogArchive.Overtaken { archive = nil }
                 if !Task.isCancelled { noteArchiveFailure(error, of: newest) }
             }
+            return isLast
         }
     }
 

@@ -1,4 +1,3 @@
-import ClusterTransport
 package import Gateway
 package import Identifiers
 import RaftCore
@@ -12,12 +11,16 @@ package final class HistoryService: NodeService {
     /// Gives up the other histories that one finder knows, and returns where they are.
     package typealias Finder = @Sendable () async throws -> [String]
 
-    private struct Choice: PeerRequest {
+    private struct Choice: EmptyPeerRequest {
+        typealias Answer = (abandoned: [String], failures: [String])
         static let kind: UInt8 = 213
 
-        init() {}
-        init(from reader: inout ByteReader, group: GroupID) {}
-        func write(to writer: inout ByteWriter) {}
+        func write(answer: Answer, to writer: inout ByteWriter) {
+            writer.write(answer.abandoned)
+            writer.write(answer.failures)
+        }
+
+        func answer(from reader: inout ByteReader) throws -> Answer { (try reader.strings(), try reader.strings()) }
     }
 
     /// For one reader: a moment of each lost period that was found.
@@ -46,9 +49,9 @@ package final class HistoryService: NodeService {
         for node in base.groups.membership.configuration.allMembers.sorted() where node != base.node {
             do {
                 guard let link = base.link else { continue }
-                var reader = ByteReader(try await link.request(Choice().encoded(), to: node, timeout: .seconds(120)))
-                abandoned += try reader.strings()
-                failures += try reader.strings()
+                let theirs = try await link.ask(Choice(), of: node, timeout: .seconds(120))
+                abandoned += theirs.abandoned
+                failures += theirs.failures
             } catch {
                 failures.append("Node \(node) did not respond. Repeat this if it raises 'other-history'")
             }
@@ -66,17 +69,5 @@ package final class HistoryService: NodeService {
         return (abandoned, failures)
     }
 
-    package var peerHandlers: [PeerHandler] {
-        [
-            PeerHandler(Choice.self) { [self] _, incoming in
-                Task {
-                    let (abandoned, failures) = await keepOwnHere()
-                    var writer = ByteWriter()
-                    writer.write(abandoned)
-                    writer.write(failures)
-                    incoming.reply(writer.bytes)
-                }
-            }
-        ]
-    }
+    package var peerHandlers: [PeerHandler] { [PeerHandler(Choice.self) { [self] _, _ in await keepOwnHere() }] }
 }

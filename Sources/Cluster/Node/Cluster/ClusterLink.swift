@@ -1,6 +1,6 @@
 package import ClusterTransport
 import Gateway
-package import Identifiers
+import Identifiers
 import Logs
 import RaftCore
 package import ReplicaCore
@@ -141,7 +141,7 @@ package final class ClusterLink: Sendable {
 
     func send(_ messages: [RaftMessage]) { transport.withLock { $0 }?.send(messages) }
 
-    package func request(_ payload: [UInt8], to peer: NodeID, timeout: Duration) async throws -> [UInt8] {
+    func request(_ payload: [UInt8], to peer: NodeID, timeout: Duration) async throws -> [UInt8] {
         guard let transport = transport.withLock({ $0 }) else {
             throw TransportError(.notSent, "the node is starting")
         }
@@ -149,7 +149,7 @@ package final class ClusterLink: Sendable {
     }
 
     /// Like `request`, with a callback. `finish` is called once and must not block.
-    package func ask(
+    func ask(
         _ payload: [UInt8],
         of peer: NodeID,
         timeout: Duration,

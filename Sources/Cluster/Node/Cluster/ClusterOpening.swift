@@ -76,8 +76,8 @@ package enum ClusterOpening {
             // A node that was removed later must not add itself again.
             guard members.isEmpty || members.contains(where: { $0.node == settings.nodeID && $0.address.isEmpty })
             else { return true }
-            if !members.isEmpty, await administration.change(change, timeout: .seconds(10)) == .done { return true }
-            return false
+            guard !members.isEmpty else { return false }
+            return await administration.change(change, timeout: .seconds(10)) == .done
         }
     }
 

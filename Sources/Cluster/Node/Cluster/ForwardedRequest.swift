@@ -40,9 +40,6 @@ enum ForwardedRequest: Hashable, Sendable {
     case nodeReported(NodeReport)
     /// The sender has no replica of the group; answered by `PlacedQueries`.
     case query(group: GroupID, GroupQuery, isStale: Bool)
-    /// The sender inspects the receiver for a client; answered by `NodeInspection`, like `logWanted`.
-    case figuresWanted
-    case logWanted(after: Int)
     /// The sender has no leader, and asks whether it is still a member; answered by `MemberUpkeep`.
     case membershipWanted
 
@@ -52,7 +49,7 @@ enum ForwardedRequest: Hashable, Sendable {
     static func isLargeCommand(_ bytes: [UInt8]) -> Bool { bytes.count > 4 << 10 && bytes.starts(with: [version, 0]) }
 
     /// The kind numbers of the cases above. Features use the others: see `PeerRequest`.
-    static let kinds = Set<UInt8>(0...13).union([50, 51, 81, 82, 110, 187, 188])
+    static let kinds = Set<UInt8>(0...13).union([50, 51, 110, 187, 188])
 
     func encoded() -> [UInt8] {
         var writer = ByteWriter(reserving: 512)
@@ -111,10 +108,6 @@ enum ForwardedRequest: Hashable, Sendable {
             query.write(to: &writer)
             writer.write(isStale)
         case .membershipWanted: ForwardedRequest.begin(110, &writer)
-        case .figuresWanted: ForwardedRequest.begin(81, &writer)
-        case .logWanted(let after):
-            ForwardedRequest.begin(82, &writer)
-            writer.write(after)
         }
         return writer.bytes
     }
@@ -224,8 +217,6 @@ enum ForwardedRequest: Hashable, Sendable {
         case 10: self = .nodeReported(try NodeReport(from: &reader))
         case 11: self = .query(group: group, try GroupQuery(from: &reader, catalogue), isStale: try reader.bool())
         case 110: self = .membershipWanted
-        case 81: self = .figuresWanted
-        case 82: self = .logWanted(after: try reader.int())
         case 12: self = .dismiss(group: group, try RequestID(from: &reader))
         case 50: self = .excerptWanted(group: group, try ExcerptRequest(decoding: reader.byteArray()))
         case 51: self = .labels(try NodeLabels(from: &reader))

@@ -17,7 +17,6 @@ struct PeerRequests: Sendable {
     let blame: CrashTracker
     let comparison: ComparisonAnswers
     let queries: PlacedQueries
-    let inspection: NodeInspection
     let catalogue: Catalogue
     /// The features' handlers, by request kind.
     let handlers: [UInt8: PeerHandler]
@@ -25,8 +24,8 @@ struct PeerRequests: Sendable {
     let clock: NodeClock
     let logger: Logger
 
-    static func handlers(of services: [any NodeService]) -> [UInt8: PeerHandler] {
-        services.flatMap(\.peerHandlers).reduce(into: [:]) { table, handler in
+    static func table(of handlers: [PeerHandler]) -> [UInt8: PeerHandler] {
+        handlers.reduce(into: [:]) { table, handler in
             let isFree = table.updateValue(handler, forKey: handler.kind) == nil
             precondition(isFree && !ForwardedRequest.kinds.contains(handler.kind), "Kind \(handler.kind) is taken.")
         }
@@ -42,7 +41,7 @@ struct PeerRequests: Sendable {
     func handleWithoutChange(_ incoming: IncomingRequest) {
         if let kind = incoming.payload.dropFirst().first, handlers[kind] != nil { return handle(incoming) }
         switch try? ForwardedRequest(decoding: incoming.payload, by: catalogue) {
-        case .excerptWanted, .snapshotWanted, .labels, .figuresWanted, .logWanted: handle(incoming)
+        case .excerptWanted, .snapshotWanted, .labels: handle(incoming)
         default: incoming.refuse()
         }
     }
@@ -104,8 +103,6 @@ struct PeerRequests: Sendable {
             guard let runner = groups[group] else { return incoming.refuse() }
             Task { incoming.reply(await queries.answer(query, in: runner, isStale ? .stale : .linearizable)) }
         case .membershipWanted: Task { await MemberUpkeep.answer(incoming, from: groups) }
-        case .figuresWanted: incoming.reply(inspection.figuresAnswer)
-        case .logWanted(let after): Task { incoming.reply(inspection.logAnswer(after: after)) }
         case .compareState(let group, let session, let question):
             Task { incoming.reply(ForwardedComparison.encode(await comparison.answer(question, group, session))) }
         }

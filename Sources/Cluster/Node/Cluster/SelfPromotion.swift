@@ -6,6 +6,7 @@ import Outcomes
 import RaftCore
 import ReplicaCore
 import Synchronization
+import Waiting
 
 /// Requests the promotion of joined nodes to voters, so that the operator need not wait for them to catch up.
 package enum SelfPromotion {
@@ -62,19 +63,20 @@ package enum SelfPromotion {
     /// - Returns: false if the cluster's feature level is too low for that, or the task is cancelled.
     private static func awaitRole(_ administration: NodeAdministration) async -> Bool {
         let (groups, node) = (administration.groups, administration.node)
-        while (try? await Task.sleep(for: .milliseconds(100))) != nil {
+        var hasLevel = true
+        let isSettled = await waitUntil(pause: .milliseconds(100), sleepsFirst: true) {
             let members = groups.membership.configuration
-            guard members.allMembers.contains(node), !members.isJoint else { continue }
-            guard groups.clusterLevel >= GrowthKeeper.level else { return false }
+            guard members.allMembers.contains(node), !members.isJoint else { return false }
+            hasLevel = groups.clusterLevel >= GrowthKeeper.level
+            guard hasLevel else { return true }
             guard groups.placement.isInUse else {
-                if groups.all.allSatisfy({ $0.topology.members.voters.contains(node) }) { return true }
-                continue
+                return groups.all.allSatisfy { $0.topology.members.voters.contains(node) }
             }
             guard let survey = groups.survey, survey.isCurrent, !survey.table.standby.contains(node),
                 let wanted = administration.voterPlanner?.wanted
-            else { continue }
-            if members.voters.contains(node) || members.voters.count >= wanted { return true }
+            else { return false }
+            return members.voters.contains(node) || members.voters.count >= wanted
         }
-        return false
+        return isSettled && hasLevel
     }
 }

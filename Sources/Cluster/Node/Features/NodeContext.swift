@@ -4,7 +4,6 @@ package import Logs
 package import Networking
 import RaftCore
 package import RaftLog
-package import Records
 import ReplicaCore
 package import StateStore
 import Synchronization
@@ -85,17 +84,13 @@ package struct NodeContext: Sendable {
         return nodes.filter { $0 != node && directory.isPresent($0) }
     }
 
-    /// Sends a request to another member, and reads its answer.
-    package func ask<Value>(
-        _ member: NodeID,
-        _ request: [UInt8],
-        timeout: Duration,
-        read: (inout ByteReader) throws -> Value
-    ) async throws(InspectionFailure) -> Value {
-        guard let link, groups.membership.configuration.allMembers.contains(member) else { throw .noMember }
+    /// `ClusterLink.ask`, for a node that must be a member.
+    package func ask<Request: PeerRequest>(_ request: Request, of member: NodeID, timeout: Duration)
+        async throws(InspectionFailure) -> Request.Answer
+    {
+        guard let link, members.contains(member) else { throw .noMember }
         do {
-            var reader = ByteReader(try await link.request(request, to: member, timeout: timeout))
-            return try read(&reader)
+            return try await link.ask(request, of: member, timeout: timeout)
         } catch {
             throw .unreachable(reason: "\(error)")
         }

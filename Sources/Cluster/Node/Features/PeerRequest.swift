@@ -1,9 +1,11 @@
-package import ClusterTransport
 package import Identifiers
 package import Records
 
-/// A request from a node service to the same service on another node.
+/// A request from a node service to the same service on another node, with the forms of both directions.
 package protocol PeerRequest: Sendable {
+    /// `Void` and what is `BinaryCodable` need no code for their form.
+    associatedtype Answer: Sendable
+
     /// Never reused, because nodes of different releases talk to each other. `ForwardedRequest` has the node's own.
     static var kind: UInt8 { get }
     /// The group that it concerns. Defaults to group 0.
@@ -11,6 +13,30 @@ package protocol PeerRequest: Sendable {
 
     func write(to writer: inout ByteWriter)
     init(from reader: inout ByteReader, group: GroupID) throws
+
+    func write(answer: Answer, to writer: inout ByteWriter)
+    /// Bytes that it leaves are ignored, so a later release may append some.
+    func answer(from reader: inout ByteReader) throws -> Answer
+}
+
+/// A request that has no fields.
+package protocol EmptyPeerRequest: PeerRequest {
+    init()
+}
+
+extension EmptyPeerRequest {
+    package func write(to writer: inout ByteWriter) {}
+    package init(from reader: inout ByteReader, group: GroupID) { self.init() }
+}
+
+extension PeerRequest where Answer: BinaryCodable {
+    package func write(answer: Answer, to writer: inout ByteWriter) { answer.write(to: &writer) }
+    package func answer(from reader: inout ByteReader) throws -> Answer { try Answer(from: &reader) }
+}
+
+extension PeerRequest where Answer == Void {
+    package func write(answer: Void, to writer: inout ByteWriter) {}
+    package func answer(from reader: inout ByteReader) {}
 }
 
 extension PeerRequest {
@@ -34,21 +60,25 @@ extension PeerRequest {
         try self.init(from: &reader, group: group)
         guard reader.isAtEnd else { throw DecodingFailure("There are extra bytes after the request") }
     }
+
+    package func encoded(answer: Answer) -> [UInt8] {
+        var writer = ByteWriter()
+        write(answer: answer, to: &writer)
+        return writer.bytes
+    }
+
+    package func answer(decoding bytes: [UInt8]) throws -> Answer {
+        var reader = ByteReader(bytes)
+        return try answer(from: &reader)
+    }
 }
 
-/// Answers one kind of `PeerRequest`.
-package struct PeerHandler: Sendable {
-    let kind: UInt8
-    /// Throws for a request that cannot be decoded.
-    let handle: @Sendable (IncomingRequest) throws -> Void
-
-    /// - Parameter answer: runs on the transport's thread, so anything slow belongs in a task.
-    package init<Request: PeerRequest>(
-        _ type: Request.Type,
-        answer: @escaping @Sendable (Request, IncomingRequest) -> Void
-    ) {
-        kind = Request.kind
-        handle = { answer(try Request(decoding: $0.payload), $0) }
+extension ByteReader {
+    /// All that is left, for an answer that has no length before it.
+    package mutating func rest() throws -> [UInt8] {
+        let start = position
+        try skip(remaining)
+        return Array(consumed(since: start))
     }
 }
 

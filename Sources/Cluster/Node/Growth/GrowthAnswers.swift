@@ -1,4 +1,3 @@
-import ClusterTransport
 import Identifiers
 import Records
 import ReplicaCore
@@ -41,12 +40,9 @@ extension GrowthAnswer: BinaryCodable {
 
 /// Answers the leader of group 0, which asks only from feature level 6 on.
 struct GrowthAnswers: NodeService {
-    struct Question: PeerRequest {
+    struct Question: EmptyPeerRequest {
+        typealias Answer = GrowthAnswer
         static let kind: UInt8 = 173
-
-        init() {}
-        init(from reader: inout ByteReader, group: GroupID) {}
-        func write(to writer: inout ByteWriter) {}
     }
 
     let base: NodeBase
@@ -57,14 +53,7 @@ struct GrowthAnswers: NodeService {
         base.groups.placement.isJoining.store(SelfPromotion.asksForRole(in: base.folder.path), ordering: .relaxed)
     }
 
-    var peerHandlers: [PeerHandler] {
-        let handler = PeerHandler(Question.self) { _, incoming in
-            var writer = ByteWriter()
-            base.growthAnswer.write(to: &writer)
-            incoming.reply(writer.bytes)
-        }
-        return [handler]
-    }
+    var peerHandlers: [PeerHandler] { [.atOnce(Question.self) { _, _ in base.growthAnswer }] }
 
     var metricsText: String {
         let samples = base.growthAnswer.worked.sorted { $0.key < $1.key }.map { group, worked in

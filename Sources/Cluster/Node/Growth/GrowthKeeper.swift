@@ -63,17 +63,12 @@ package struct GrowthKeeper: Sendable {
     }
 
     private func ask(_ nodes: [NodeID], _ link: ClusterLink) async -> [NodeID: GrowthAnswer] {
-        let question = GrowthAnswers.Question().encoded()
-        return await withTaskGroup(of: (NodeID, GrowthAnswer?).self) { [base] tasks in
-            for node in nodes where link.reach.includes(node) {
-                tasks.addTask {
-                    if node == base.node { return (node, base.growthAnswer) }
-                    var reader = ByteReader((try? await link.request(question, to: node, timeout: .seconds(2))) ?? [])
-                    return (node, try? GrowthAnswer(from: &reader))
-                }
-            }
-            return await tasks.reduce(into: [:]) { $0[$1.0] = $1.1 }
-        }
+        let reached = nodes.filter { link.reach.includes($0) }
+        let own = reached.contains(base.node) ? base.growthAnswer : nil
+        let others = reached.filter { $0 != base.node }
+        var answers = await link.askAll(GrowthAnswers.Question(), of: others, timeout: .seconds(2))
+        answers[base.node] = own
+        return answers
     }
 
     // MARK: Voters

@@ -1,5 +1,4 @@
 import BackupCore
-import ClusterTransport
 package import Gateway
 import Identifiers
 import Logs
@@ -12,14 +11,24 @@ import Waiting
 /// Passes the hold on to the other nodes, and lifts it for an operator. In a restored cluster, it also lifts it while
 /// the original is gone.
 package final class HoldService: Sendable {
-    /// The answer is the receiver's record, and whether it is the node that was restored.
     private struct Exchange: PeerRequest {
+        /// The receiver's record, and whether it is the node that was restored.
+        typealias Answer = (record: HoldRecord, mayWatch: Bool)
         static let kind: UInt8 = 42
         let record: HoldRecord
 
         init(_ record: HoldRecord) { self.record = record }
         init(from reader: inout ByteReader, group: GroupID) throws { record = try HoldRecord(from: &reader) }
         func write(to writer: inout ByteWriter) { record.write(to: &writer) }
+
+        func write(answer: Answer, to writer: inout ByteWriter) {
+            answer.record.write(to: &writer)
+            writer.write(answer.mayWatch)
+        }
+
+        func answer(from reader: inout ByteReader) throws -> Answer {
+            (try HoldRecord(from: &reader), try reader.isAtEnd || reader.bool())
+        }
     }
 
     /// A backup location that hangs must not stop the cluster's work.
@@ -57,27 +66,13 @@ package final class HoldService: Sendable {
     /// - Returns: the peers that have not answered.
     @discardableResult
     private func tell(_ peers: [NodeID], over link: ClusterLink) async -> [NodeID] {
-        await withTaskGroup(of: NodeID?.self) { tasks in
-            for peer in peers { tasks.addTask { await self.exchange(with: peer, over: link) ? nil : peer } }
-            var silent: [NodeID] = []
-            for await case let peer? in tasks { silent.append(peer) }
-            return silent
-        }
-    }
-
-    private func exchange(with peer: NodeID, over link: ClusterLink) async -> Bool {
         let own = hold.file.record
-        var theirs = HoldRecord.lifted
-        do {
-            var reader = ByteReader(try await link.request(Exchange(own).encoded(), to: peer, timeout: .seconds(2)))
-            theirs = try HoldRecord(from: &reader)
-            if !reader.isAtEnd, try !reader.bool() { bystanders.withLock { _ = $0.insert(peer) } }
-        } catch {
-            return false
+        let answers = await link.askAll(Exchange(own), of: peers, timeout: .seconds(2)) { peer, theirs in
+            if !theirs.mayWatch { bystanders.withLock { _ = $0.insert(peer) } }
+            hold.change { $0.merge(theirs.record) }
+            told.withLock { $0[peer] = own }
         }
-        hold.change { $0.merge(theirs) }
-        told.withLock { $0[peer] = own }
-        return true
+        return peers.filter { answers[$0] == nil }
     }
 
     /// Every node looks into its own backup location for a running original. Only the node that was restored can
@@ -132,12 +127,9 @@ extension HoldService: NodeService {
 
     package var peerHandlers: [PeerHandler] {
         [
-            PeerHandler(Exchange.self) { [hold] request, incoming in
+            .atOnce(Exchange.self) { [hold] request, _ in
                 hold.change { $0.merge(request.record) }
-                var writer = ByteWriter()
-                hold.file.record.write(to: &writer)
-                writer.write(hold.file.sighting != nil)
-                incoming.reply(writer.bytes)
+                return (hold.file.record, hold.file.sighting != nil)
             }
         ]
     }

@@ -1,6 +1,5 @@
 import Alarms
 import Channels
-import ClusterTransport
 import CommandParsing
 import EventStream
 import FeatureKit
@@ -89,23 +88,19 @@ extension NodeHealth: NodeService {
     }
 
     var peerHandlers: [PeerHandler] {
-        [
-            PeerHandler(HeartbeatRequest.self) { request, incoming in
-                runner.receive(request.heartbeat, from: incoming.peer)
-                incoming.reply([])
-            }
-        ]
+        [.atOnce(HeartbeatRequest.self) { request, peer in runner.receive(request.heartbeat, from: peer) }]
     }
 
     func observer(of group: GroupID) -> (any StateObserver)? { group == .cluster ? AlarmObserver(runner) : nil }
 }
 
-/// Carries the sender's heartbeat. The response is empty.
+/// Carries the sender's heartbeat.
 struct HeartbeatRequest: Hashable {
     let heartbeat: Heartbeat
 }
 
 extension HeartbeatRequest: PeerRequest {
+    typealias Answer = Void
     static let kind: UInt8 = 40
 
     func write(to writer: inout ByteWriter) { heartbeat.write(to: &writer) }

@@ -1,6 +1,5 @@
 import Alarms
 import Channels
-import ClusterTransport
 import EventStream
 import Gateway
 import Health
@@ -166,8 +165,7 @@ final class HealthRunner: Sendable {
     private func perform(_ action: HealthAction) {
         switch action {
         case .send(let heartbeat, let nodes):
-            let payload = HeartbeatRequest(heartbeat: heartbeat).encoded()
-            for node in nodes { base.link?.ask(payload, of: node, timeout: .seconds(1), as: RequestTicket()) { _ in } }
+            base.link?.tell(HeartbeatRequest(heartbeat: heartbeat), to: nodes, timeout: .seconds(1))
         case .record(let changes):
             Task {
                 let outcome = await record(changes, timeout: .seconds(5))

@@ -129,16 +129,9 @@ final class HealthSensors: Sendable {
 
     /// The nodes that respond to an extra heartbeat, which every release does.
     func responders(among nodes: [NodeID], with picture: ClusterHealth, timeout: Duration) async -> Set<NodeID> {
-        guard let own = picture[picture.observer]?.heartbeat else { return [] }
-        return await withTaskGroup(of: NodeID?.self) { tasks in
-            for node in nodes {
-                let payload = HeartbeatRequest(heartbeat: own).encoded()
-                tasks.addTask { try? await self.base.ask(node, payload, timeout: timeout) { _ in node } }
-            }
-            var found: Set<NodeID> = []
-            for await case let node? in tasks { found.insert(node) }
-            return found
-        }
+        guard let own = picture[picture.observer]?.heartbeat, let link = base.link else { return [] }
+        let members = nodes.filter(base.members.contains)
+        return Set(await link.askAll(HeartbeatRequest(heartbeat: own), of: members, timeout: timeout).keys)
     }
 
     /// Waits for the transport's thread: for as long as that is blocked, this node counts as paused.

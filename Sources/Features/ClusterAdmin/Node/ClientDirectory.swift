@@ -1,4 +1,3 @@
-import ClusterTransport
 import CommandLineClient
 import Gateway
 import Identifiers
@@ -41,8 +40,9 @@ package final class ClientDirectory: Sendable {
             state.askedAt = .now
             return others
         }
-        await withDiscardingTaskGroup { group in
-            for node in due { group.addTask { await self.ask(node) } }
+        let asked = due.map { NodeID($0) }.filter(context.members.contains)
+        await context.link?.askAll(ClientURLRequest(), of: asked, timeout: Self.timeout) { node, url in
+            state.withLock { $0.urls[node.rawValue] = url }
         }
         let known = state.withLock { $0.urls }
         var urls: [UInt64: String] = [:]
@@ -53,29 +53,18 @@ package final class ClientDirectory: Sendable {
         return urls
     }
 
-    private func ask(_ node: UInt64) async {
-        let request = ClientURLRequest().encoded()
-        let url = try? await context.ask(NodeID(node), request, timeout: Self.timeout) { try $0.string() }
-        if let url { state.withLock { $0.urls[node] = url } }
-    }
-
     private static func bracketed(_ host: String) -> String { host.contains(":") ? "[\(host)]" : host }
 
     var peerHandler: PeerHandler {
-        PeerHandler(ClientURLRequest.self) { [self] _, incoming in
-            guard let url = own else { return incoming.refuse() }
-            var writer = ByteWriter()
-            writer.write(url)
-            incoming.reply(writer.bytes)
+        .atOnce(ClientURLRequest.self) { [self] _, _ in
+            guard let url = own else { throw PeerHandler.Refusal() }
+            return url
         }
     }
 }
 
 /// Asks a member where it serves clients.
-private struct ClientURLRequest: PeerRequest {
+private struct ClientURLRequest: EmptyPeerRequest {
+    typealias Answer = String
     static let kind: UInt8 = 43
-
-    init() {}
-    init(from reader: inout ByteReader, group: GroupID) {}
-    func write(to writer: inout ByteWriter) {}
 }

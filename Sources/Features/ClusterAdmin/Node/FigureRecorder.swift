@@ -1,5 +1,4 @@
 import AlarmsFeature
-import ClusterTransport
 import CommandLineClient
 import Gateway
 package import HTTPAPI
@@ -74,24 +73,15 @@ package final class FigureRecorder: Sendable {
     private func host(of entry: ClusterHealth.Entry) async -> String? {
         guard entry.node != context.node else { return SystemInfo.hostName() }
         guard entry.heartbeat?.supportedLevel ?? 0 >= HostNameRequest.level else { return nil }
-        return try? await context.ask(entry.node, HostNameRequest().encoded(), timeout: .seconds(1)) { try $0.string() }
+        return try? await context.ask(HostNameRequest(), of: entry.node, timeout: .seconds(1))
     }
 
-    var peerHandler: PeerHandler {
-        PeerHandler(HostNameRequest.self) { _, incoming in
-            var writer = ByteWriter()
-            writer.write(SystemInfo.hostName())
-            incoming.reply(writer.bytes)
-        }
-    }
+    var peerHandler: PeerHandler { .atOnce(HostNameRequest.self) { _, _ in SystemInfo.hostName() } }
 }
 
 /// Asks a member for the name of its machine, which the runners there report too.
-private struct HostNameRequest: PeerRequest {
+private struct HostNameRequest: EmptyPeerRequest {
+    typealias Answer = String
     static let kind: UInt8 = 44
     static let level: UInt64 = 5
-
-    init() {}
-    init(from reader: inout ByteReader, group: GroupID) {}
-    func write(to writer: inout ByteWriter) {}
 }

@@ -1,5 +1,4 @@
 import AlarmsFeature
-import ClusterTransport
 import Gateway
 import Health
 import Identifiers
@@ -15,6 +14,7 @@ final class FaultNotices: Sendable {
 
     /// The sender will be away for so long; 0 takes that back. The answer is an objection, or empty.
     struct Notice: PeerRequest {
+        typealias Answer = String
         static let kind: UInt8 = 150
         let seconds: Int64
 
@@ -35,19 +35,14 @@ final class FaultNotices: Sendable {
     func attach(health: any HealthGateway, status: NodeStatus) { neighbours.withLock { $0 = (health, status) } }
     func stop() { neighbours.withLock { $0 = nil } }
 
-    var peerHandlers: [PeerHandler] {
-        [
-            PeerHandler(Notice.self) { [self] notice, incoming in
-                let seconds = notice.seconds == 0 ? 0 : notice.seconds + Self.graceSeconds
-                neighbours.withLock { $0?.health }?.markAsDrill(incoming.peer, for: .seconds(seconds))
-                turns.withLock { _ = $0.nodes.insert(incoming.peer) }
-                Task {
-                    var writer = ByteWriter()
-                    writer.write(await trouble)
-                    incoming.reply(writer.bytes)
-                }
-            }
-        ]
+    var peerHandler: PeerHandler {
+        PeerHandler(Notice.self) { [self] notice, peer in
+            let seconds = notice.seconds == 0 ? 0 : notice.seconds + Self.graceSeconds
+            neighbours.withLock { $0?.health }?.markAsDrill(peer, for: .seconds(seconds))
+            turns.withLock { _ = $0.nodes.insert(peer) }
+        } answer: { [self] _, _ in
+            await trouble
+        }
     }
 
     /// Why others cannot count on this node; empty if they can.
@@ -99,10 +94,9 @@ final class FaultNotices: Sendable {
 
     /// - Returns: the first objection.
     func announce(seconds: Int64, without absent: Set<NodeID> = []) async -> String? {
-        let request = Notice(seconds: seconds).encoded()
         var objections: [String] = []
         for member in node.members.sorted() where member != node.node && !absent.contains(member) {
-            let answer = try? await node.ask(member, request, timeout: .seconds(3)) { try $0.string() }
+            let answer = try? await node.ask(Notice(seconds: seconds), of: member, timeout: .seconds(3))
             if answer != "" { objections.append("Node \(member) is not ready: \(answer ?? "no answer")") }
         }
         return objections.first

@@ -1,6 +1,5 @@
 import Alarms
 import AlarmsFeature
-import ClusterTransport
 import CommandLineClient
 import DrillsModel
 import Foundation
@@ -16,7 +15,7 @@ import StateMachine
 import Synchronization
 import Waiting
 
-/// What a restart in turn asks of a node. The answer is a `RestartReport`.
+/// What a restart in turn asks of a node.
 struct RestartQuestion: Codable, Sendable {
     /// Of the restart that is running.
     var key: String?
@@ -39,6 +38,14 @@ extension RestartQuestion: PeerRequest {
 
     init(from reader: inout ByteReader, group: GroupID) throws {
         self = try JSONDecoder().decode(Self.self, from: Data(try reader.byteArray()))
+    }
+
+    func write(answer: RestartReport, to writer: inout ByteWriter) {
+        writer.write(Array((try? JSONEncoder().encode(answer)) ?? Data()))
+    }
+
+    func answer(from reader: inout ByteReader) throws -> RestartReport {
+        try JSONDecoder().decode(RestartReport.self, from: Data(try reader.byteArray()))
     }
 }
 
@@ -108,23 +115,14 @@ final class RestartAgent: NodeService {
     }
 
     var peerHandlers: [PeerHandler] {
-        let own = PeerHandler(RestartQuestion.self) { [self] question, incoming in
-            Task {
-                var writer = ByteWriter()
-                writer.write(Array((try? JSONEncoder().encode(await answer(question))) ?? Data()))
-                incoming.reply(writer.bytes)
-            }
-        }
-        return notices.peerHandlers + [own]
+        [notices.peerHandler, PeerHandler(RestartQuestion.self) { [self] question, _ in await answer(question) }]
     }
 
     /// - Returns: nil if the member does not answer.
     func ask(_ member: NodeID, _ question: RestartQuestion) async -> RestartReport? {
         guard member != node.node else { return await answer(question) }
         let seconds = question.checks ? InstalledCheck.seconds + 15 : question.restarts ? 15 : 3
-        return try? await node.ask(member, question.encoded(), timeout: .seconds(seconds)) {
-            try JSONDecoder().decode(RestartReport.self, from: Data(try $0.byteArray()))
-        }
+        return try? await node.ask(question, of: member, timeout: .seconds(seconds))
     }
 
     private func answer(_ question: RestartQuestion) async -> RestartReport {

@@ -1,4 +1,3 @@
-import ClusterTransport
 package import EventStream
 package import Gateway
 package import Identifiers
@@ -238,13 +237,10 @@ package final class EventReader: NodeService {
 
     package var peerHandlers: [PeerHandler] {
         [
-            PeerHandler(EventsRequest.self) { [streams] request, incoming in
-                guard streams.indices.contains(Int(request.group.rawValue)) else { return incoming.refuse() }
-                Task {
-                    let stream = streams[Int(request.group.rawValue)]
-                    let outcome = await stream.askHere(request.question, isLinearizable: request.isLinearizable)
-                    incoming.reply(EventsRequest.encode(outcome))
-                }
+            PeerHandler(EventsRequest.self) { [streams] request, _ in
+                let place = Int(request.group.rawValue)
+                guard streams.indices.contains(place) else { throw PeerHandler.Refusal() }
+                return await streams[place].askHere(request.question, isLinearizable: request.isLinearizable)
             }
         ]
     }

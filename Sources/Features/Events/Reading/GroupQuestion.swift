@@ -31,6 +31,7 @@ struct GroupPage: Sendable {
 
 /// From a node that has no replica of the group.
 struct EventsRequest: PeerRequest {
+    typealias Answer = Result<GroupPage, EventStreamError>
     static let kind: UInt8 = 210
 
     let group: GroupID
@@ -56,10 +57,8 @@ struct EventsRequest: PeerRequest {
         }
     }
 
-    /// The page, or why there is none.
-    static func encode(_ outcome: Result<GroupPage, EventStreamError>) -> [UInt8] {
-        var writer = ByteWriter()
-        switch outcome {
+    func write(answer: Answer, to writer: inout ByteWriter) {
+        switch answer {
         case .success(let page):
             writer.write(UInt8(0))
             page.position.write(to: &writer)
@@ -76,12 +75,9 @@ struct EventsRequest: PeerRequest {
             writer.write(UInt8(2))
             writer.write(reason)
         }
-        return writer.bytes
     }
 
-    /// - Throws: `EventStreamError`, `DecodingFailure`.
-    func page(from answer: [UInt8]) throws -> GroupPage {
-        var reader = ByteReader(answer)
+    func answer(from reader: inout ByteReader) throws -> Answer {
         switch try reader.byte() {
         case 0:
             var page = GroupPage(
@@ -96,9 +92,9 @@ struct EventsRequest: PeerRequest {
                 let name = try reader.optionalString()
                 page.events[place].sentBy = Party(name: name, accountKey: try reader.optionalKey())
             }
-            return page
-        case 1: throw EventStreamError.expired(group)
-        default: throw EventStreamError.unavailable(try reader.string())
+            return .success(page)
+        case 1: return .failure(.expired(group))
+        default: return .failure(.unavailable(try reader.string()))
         }
     }
 }

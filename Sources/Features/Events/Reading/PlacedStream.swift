@@ -1,4 +1,5 @@
 import ClusterState
+import ClusterTransport
 import EventStream
 import Identifiers
 import Networking
@@ -44,10 +45,11 @@ final class PlacedStream: Sendable {
         let request = EventsRequest(group: runner.group, question: question, isLinearizable: isLinearizable)
         var failure = EventStreamError.unavailable("no node that has group \(runner.group) can be reached")
         for peer in node.peers(having: runner) {
-            guard let answer = try? await node.link?.request(request.encoded(), to: peer, timeout: Self.patience)
-            else { continue }
+            guard let link = node.link else { break }
             do {
-                return .success(try request.page(from: answer))
+                return .success(try await link.ask(request, of: peer, timeout: Self.patience).get())
+            } catch is TransportError {
+                continue
             } catch {
                 failure = error as? EventStreamError ?? .failed("\(error)")
             }

@@ -1,4 +1,3 @@
-import ClusterTransport
 import Gateway
 import Identifiers
 import Identity
@@ -16,21 +15,15 @@ extension IdentityFeature {
 extension NodeIdentities: NodeService {
     func register(in services: inout Services) { services[(any IdentityGateway).self] = self }
 
-    var peerHandlers: [PeerHandler] {
-        [PeerHandler(ConfirmIdentities.self) { _, incoming in Task { incoming.reply([await self.confirm() ? 1 : 0]) } }]
-    }
+    var peerHandlers: [PeerHandler] { [PeerHandler(ConfirmIdentities.self) { _, _ in await self.confirm() }] }
 
     func observer(of group: GroupID) -> (any StateObserver)? { group == .cluster ? IdentityObserver(self) : nil }
 }
 
 /// Responds once the node checks requests against all identity changes that are committed by now.
-struct ConfirmIdentities: Hashable {}
-
-extension ConfirmIdentities: PeerRequest {
+struct ConfirmIdentities: EmptyPeerRequest, Hashable {
+    typealias Answer = Bool
     static let kind: UInt8 = 70
-
-    func write(to writer: inout ByteWriter) {}
-    init(from reader: inout ByteReader, group: GroupID) {}
 }
 
 /// Publishes the committed identities. They are read again only when their version has changed.

@@ -1,9 +1,9 @@
-import ClusterTransport
 import Gateway
 import Identifiers
 import Identity
 import Node
 import RaftCore
+import Records
 import ReplicaCore
 import Synchronization
 
@@ -87,10 +87,9 @@ final class NodeIdentities: IdentityGateway {
         var silent = await confirm() ? [] : [node]
         guard let link else { return silent.map(\.rawValue) }
         let others = runner.view.withLock { $0.membership.configuration.allMembers }.filter { $0 != node }
-        await withTaskGroup(of: NodeID?.self) { tasks in
-            for other in others { tasks.addTask { await Self.confirms(other, link) ? nil : other } }
-            for await case let other? in tasks { silent.append(other) }
-        }
+        // In a task of its own: the others must learn of the change even if the caller has left.
+        let answers = await Task { await link.askAll(ConfirmIdentities(), of: others, timeout: Self.lease) }.value
+        silent += others.filter { answers[$0] != true }
         if !silent.isEmpty { try? await Task.sleep(until: start + Self.lease + Self.drift) }
         return silent.map(\.rawValue).sorted()
     }
@@ -107,13 +106,5 @@ final class NodeIdentities: IdentityGateway {
             try? await Task.sleep(for: .milliseconds(5))
         }
         return false
-    }
-
-    private static func confirms(_ node: NodeID, _ link: ClusterLink) async -> Bool {
-        await withCheckedContinuation { waiter in
-            link.ask(ConfirmIdentities().encoded(), of: node, timeout: lease, as: RequestTicket()) {
-                waiter.resume(returning: (try? $0.get()) == [1])
-            }
-        }
     }
 }

@@ -1,6 +1,5 @@
 import Authentication
 import ClusterCertificates
-import ClusterTransport
 import Foundation
 import Gateway
 import Identifiers
@@ -12,6 +11,8 @@ import Synchronization
 
 /// One step of a rotation on one node. Keys go only to the address that the sender has dialled, and never come back.
 struct KeyStep: PeerRequest {
+    /// The text is the id of the first key in the node's file, or why the step was not taken.
+    typealias Answer = (isDone: Bool, text: String)
     static let kind: UInt8 = 250
 
     /// Keys to add to the node's file. With none, the node only reads the file again.
@@ -23,6 +24,13 @@ struct KeyStep: PeerRequest {
         writer.write(added)
         writer.write(keyID)
     }
+
+    func write(answer: Answer, to writer: inout ByteWriter) {
+        writer.write(answer.isDone)
+        writer.write(answer.text)
+    }
+
+    func answer(from reader: inout ByteReader) throws -> Answer { (try reader.bool(), try reader.string()) }
 }
 
 extension KeyStep {
@@ -57,9 +65,7 @@ actor SecretsKeyHolder: NodeService {
     /// Whether the node may write its key file. Otherwise that is the operator's.
     nonisolated var isManaged: Bool { SetupFeature.managesKeys(with: services.withLock { $0 }) }
 
-    nonisolated var peerHandlers: [PeerHandler] {
-        [PeerHandler(KeyStep.self) { step, incoming in Task { incoming.reply(await self.answer(step)) } }]
-    }
+    nonisolated var peerHandlers: [PeerHandler] { [PeerHandler(KeyStep.self) { step, _ in await self.answer(step) }] }
 
     func lines() throws -> [String] { try ClusterKeys.lines(ofKeyFile: file) }
 
@@ -91,17 +97,8 @@ actor SecretsKeyHolder: NodeService {
         return stored.keyID
     }
 
-    private func answer(_ step: KeyStep) async -> [UInt8] {
-        var writer = ByteWriter(reserving: 64)
-        do {
-            let keyID = try await take(step)
-            writer.write(true)
-            writer.write(keyID)
-        } catch {
-            writer.write(false)
-            writer.write("\(error)")
-        }
-        return writer.bytes
+    private func answer(_ step: KeyStep) async -> KeyStep.Answer {
+        do { return (true, try await take(step)) } catch { return (false, "\(error)") }
     }
 
     /// Takes a step on this node, and then on every other member.
@@ -116,9 +113,7 @@ actor SecretsKeyHolder: NodeService {
             throw SetupFailure("Node \(node.node) cannot take part: \(error). Correct that, then repeat the command")
         }
         for member in node.members.sorted() where member != node.node {
-            let answer = try? await node.ask(member, step.encoded(), timeout: .seconds(10)) {
-                @Sendable reader in (isDone: try reader.bool(), text: try reader.string())
-            }
+            let answer = try? await node.ask(step, of: member, timeout: .seconds(10))
             if let answer, answer.isDone {
                 firstKeys[member] = answer.text
             } else {

@@ -20,6 +20,8 @@ struct LakeOrder: PeerRequest {
         case repair = 8
     }
 
+    /// Nil from a node that is not the writer, which makes the sender look for the leader again.
+    typealias Answer = LakeAnswer?
     static let kind: UInt8 = 227
     static let keyLimit = 1_000
 
@@ -51,23 +53,24 @@ struct LakeOrder: PeerRequest {
         self.action = action
         for _ in 0..<count { keys.append(try reader.key().rawValue) }
     }
+
+    func write(answer: Answer, to writer: inout ByteWriter) {
+        switch answer {
+        case .done(let value): writer.append(contentsOf: value.serialized())
+        case .failed(let reason): writer.append(contentsOf: JSONValue.string(reason).serialized())
+        case nil: break
+        }
+    }
+
+    func answer(from reader: inout ByteReader) throws -> Answer {
+        guard let value = try? JSONParser.parse(reader.rest()) else { return nil }
+        return value.stringValue.map { .failed($0) } ?? .done(value)
+    }
 }
 
 enum LakeAnswer: Sendable {
     case done(JSONValue)
     case failed(String)
-
-    var bytes: [UInt8] {
-        switch self {
-        case .done(let value): value.serialized()
-        case .failed(let reason): JSONValue.string(reason).serialized()
-        }
-    }
-
-    init?(_ bytes: [UInt8]) {
-        guard let value = try? JSONParser.parse(bytes) else { return nil }
-        self = value.stringValue.map { .failed($0) } ?? .done(value)
-    }
 }
 
 /// An order that waits for the writer.

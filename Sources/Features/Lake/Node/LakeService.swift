@@ -1,6 +1,5 @@
 import Alarms
 import AlarmsFeature
-import ClusterTransport
 import EventReading
 import EventStream
 import FileStores
@@ -100,8 +99,7 @@ final class LakeService: NodeService {
             if case .done = await perform(LakeOrder(.flush)) { return true }
             // Without a writer it keeps waiting, since one may be elected any moment.
             if case .done = await perform(LakeOrder(.status)) { failures += 1 }
-            if failures == 3 { return true }
-            return false
+            return failures == 3
         }
     }
 
@@ -142,12 +140,8 @@ final class LakeService: NodeService {
         repeat {
             if let answer = await performHere(order) { return answer }
             guard let leader = node.groups.cluster.view.withLock({ $0.leader }), leader != node.node else { continue }
-            let bytes = try? await node.link?.request(
-                order.encoded(),
-                to: leader,
-                timeout: order.patience + .seconds(1)
-            )
-            if let answer = bytes.flatMap(LakeAnswer.init) { return answer }
+            let timeout = order.patience + .seconds(1)
+            if let answer = try? await node.link?.ask(order, of: leader, timeout: timeout) { return answer }
         } while await Self.pause(.milliseconds(200), before: deadline)
         return .failed(
             "No node is writing the lake. Check that the cluster has a leader, and that all nodes have --lake"
@@ -173,13 +167,7 @@ final class LakeService: NodeService {
         (try? await Task.sleep(for: duration)) != nil && .now < deadline
     }
 
-    var peerHandlers: [PeerHandler] {
-        [
-            PeerHandler(LakeOrder.self) { [self] order, incoming in
-                Task { incoming.reply(await performHere(order)?.bytes ?? []) }
-            }
-        ]
-    }
+    var peerHandlers: [PeerHandler] { [PeerHandler(LakeOrder.self) { [self] order, _ in await performHere(order) }] }
 
     // MARK: Status
 

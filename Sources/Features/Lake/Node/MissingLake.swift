@@ -1,4 +1,3 @@
-import ClusterTransport
 import Identifiers
 import Node
 import Synchronization
@@ -9,11 +8,9 @@ struct MissingLake: NodeService {
 
     var peerHandlers: [PeerHandler] {
         [
-            PeerHandler(LakeOrder.self) { [node] _, incoming in
-                // An empty response makes the other node look for the leader again.
-                guard node.groups.cluster.view.withLock({ $0.leader }) == node.node else { return incoming.reply([]) }
-                let reason = "Node \(node.node) leads the cluster but has no --lake. Give all nodes the same --lake"
-                incoming.reply(LakeAnswer.failed(reason).bytes)
+            .atOnce(LakeOrder.self) { [node] _, _ in
+                guard node.groups.cluster.view.withLock({ $0.leader }) == node.node else { return nil }
+                return .failed("Node \(node.node) leads the cluster but has no --lake. Give all nodes the same --lake")
             }
         ]
     }

@@ -1,6 +1,5 @@
 import Alarms
 import AlarmsFeature
-import ClusterTransport
 import Gateway
 import Health
 import Identifiers
@@ -16,12 +15,9 @@ import Waiting
 /// more, and notices those that are missing (`docs/internals/objects.md`).
 final class BucketSweeper: Sendable {
     /// Asks a node for the earliest time whose objects it wants kept.
-    private struct HorizonRequest: PeerRequest {
+    private struct HorizonRequest: EmptyPeerRequest {
+        typealias Answer = Int64
         static let kind: UInt8 = 91
-
-        init() {}
-        init(from reader: inout ByteReader, group: GroupID) {}
-        func write(to writer: inout ByteWriter) {}
     }
 
     private static let deletionsAtOnce = 8
@@ -42,13 +38,7 @@ final class BucketSweeper: Sendable {
         return base.configuration.backups == nil ? kept : min(kept, base.vitals.earliestRestorePoint ?? WallTime(0))
     }
 
-    var peerHandler: PeerHandler {
-        PeerHandler(HorizonRequest.self) { [self] _, incoming in
-            var writer = ByteWriter()
-            ownHorizon.rawValue.write(to: &writer)
-            incoming.reply(writer.bytes)
-        }
-    }
+    var peerHandler: PeerHandler { .atOnce(HorizonRequest.self) { [self] _, _ in ownHorizon.rawValue } }
 
     // MARK: Until the task is cancelled
 
@@ -145,9 +135,7 @@ final class BucketSweeper: Sendable {
     private func horizon() async -> WallTime {
         var earliest = ownHorizon
         for member in base.members where member != base.node {
-            let time = try? await base.ask(member, HorizonRequest().encoded(), timeout: .seconds(5)) {
-                try Int64(from: &$0)
-            }
+            let time = try? await base.ask(HorizonRequest(), of: member, timeout: .seconds(5))
             earliest = min(earliest, WallTime(time ?? 0))
         }
         return earliest

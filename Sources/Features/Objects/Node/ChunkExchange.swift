@@ -70,8 +70,7 @@ struct ChunkExchange: Sendable {
     @discardableResult
     func ask(_ request: ChunkRequest, of node: NodeID, timeout: Duration = .seconds(30)) async throws -> [ChunkName] {
         guard node != base.node, let link = base.link else { return try await carryOut(request, for: base.node) }
-        let answer = try await link.request(request.encoded(), to: node, timeout: timeout)
-        return try ChunkRequest.answer(decoding: answer).get()
+        return try await link.ask(request, of: node, timeout: timeout).get()
     }
 
     /// Those that any of the nodes lacks.
@@ -157,11 +156,9 @@ struct ChunkExchange: Sendable {
         return .file(path: (folder ?? store.folder).file(of: chunk))
     }
 
-    func answer(_ request: ChunkRequest, to incoming: IncomingRequest) async {
-        do {
-            incoming.reply(ChunkRequest.encode(.success(try await carryOut(request, for: incoming.peer))))
-        } catch {
-            incoming.reply(ChunkRequest.encode(.failure(BlobFailure(error))))
+    var peerHandler: PeerHandler {
+        PeerHandler(ChunkRequest.self) { request, peer in
+            do { return .success(try await carryOut(request, for: peer)) } catch { return .failure(BlobFailure(error)) }
         }
     }
 

@@ -17,6 +17,7 @@ enum ChunkRequest: Hashable, PeerRequest {
     /// The receiver is to leave the cluster. Fails while it has chunks that a holder lacks.
     case handOver
 
+    typealias Answer = Result<[ChunkName], BlobFailure>
     static let kind: UInt8 = 90
 
     func write(to writer: inout ByteWriter) {
@@ -47,8 +48,7 @@ enum ChunkRequest: Hashable, PeerRequest {
         }
     }
 
-    static func encode(_ answer: Result<[ChunkName], BlobFailure>) -> [UInt8] {
-        var writer = ByteWriter()
+    func write(answer: Answer, to writer: inout ByteWriter) {
         PeerProtocol.writeVersion(to: &writer)
         let (kind, text): (UInt8, String) =
             switch answer {
@@ -58,11 +58,9 @@ enum ChunkRequest: Hashable, PeerRequest {
             }
         writer.write(kind)
         writer.write(text)
-        return writer.bytes
     }
 
-    static func answer(decoding bytes: [UInt8]) throws -> Result<[ChunkName], BlobFailure> {
-        var reader = ByteReader(bytes)
+    func answer(from reader: inout ByteReader) throws -> Answer {
         try PeerProtocol.checkVersion(of: "an answer", &reader)
         let (kind, text) = (try reader.byte(), try reader.string())
         return kind == 0 ? .success(ChunkName.list(text)) : .failure(kind == 1 ? .diskFull(text) : .unavailable(text))

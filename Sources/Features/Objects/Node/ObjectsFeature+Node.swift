@@ -44,13 +44,7 @@ extension NodeBlobs: NodeService {
         }
     }
 
-    var peerHandlers: [PeerHandler] {
-        [
-            PeerHandler(ChunkRequest.self) { request, incoming in Task { await exchange.answer(request, to: incoming) }
-            },
-            sweeper.peerHandler,
-        ]
-    }
+    var peerHandlers: [PeerHandler] { [exchange.peerHandler, sweeper.peerHandler] }
 
     func serve(_ request: BulkRequest) -> BulkAnswer? {
         request.snapshot == ChunkExchange.bulkName ? exchange.serve(request) : nil

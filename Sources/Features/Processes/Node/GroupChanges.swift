@@ -90,11 +90,9 @@ actor GroupChanges {
     }
 
     private func askAnother(after: LogIndex?) async -> [ChangeRound] {
-        let payload = ChangesRequest(group: runner.group, after: after).encoded()
+        let request = ChangesRequest(group: runner.group, after: after)
         for node in base.peers(having: runner) {
-            guard let answer = try? await base.link?.request(payload, to: node, timeout: .seconds(1)) else { continue }
-            var reader = ByteReader(answer)
-            if let rounds = try? reader.list({ try ChangeRound(from: &$0) }) { return rounds }
+            if let rounds = try? await base.link?.ask(request, of: node, timeout: .seconds(1)) { return rounds }
         }
         return []
     }

@@ -1,4 +1,3 @@
-import ClusterTransport
 import Gateway
 import Identifiers
 import Node
@@ -29,8 +28,8 @@ struct NodeChanges: ChangeGateway, NodeService {
 
     var peerHandlers: [PeerHandler] {
         [
-            PeerHandler(ChangesRequest.self) { request, incoming in
-                Task { await answer(incoming, group: request.group, after: request.after) }
+            PeerHandler(ChangesRequest.self) { request, _ in
+                try await answer(group: request.group, after: request.after)
             }
         ]
     }
@@ -44,15 +43,11 @@ struct NodeChanges: ChangeGateway, NodeService {
     }
 
     /// Responds to a node that has no replica of the group. The request is never forwarded again.
-    private func answer(_ incoming: IncomingRequest, group: GroupID, after: LogIndex?) async {
+    private func answer(group: GroupID, after: LogIndex?) async throws -> [ChangeRound] {
         guard group != .cluster, let runner = groups[group], runner.isHosted, !runner.isElsewhere,
             (after?.rawValue ?? 0) <= UInt64(Int64.max)
-        else { return incoming.refuse() }
-        let rounds = await feeds[Int(group.rawValue)].changes(after: after)
-        var writer = ByteWriter()
-        writer.write(UInt64(rounds.count))
-        for round in rounds { round.write(to: &writer) }
-        incoming.reply(writer.bytes)
+        else { throw PeerHandler.Refusal() }
+        return await feeds[Int(group.rawValue)].changes(after: after)
     }
 }
 
@@ -69,5 +64,14 @@ extension ChangesRequest: PeerRequest {
 
     init(from reader: inout ByteReader, group: GroupID) throws {
         self.init(group: group, after: try reader.optional { try $0.logIndex() })
+    }
+
+    func write(answer: [ChangeRound], to writer: inout ByteWriter) {
+        writer.write(UInt64(answer.count))
+        for round in answer { round.write(to: &writer) }
+    }
+
+    func answer(from reader: inout ByteReader) throws -> [ChangeRound] {
+        try reader.list { try ChangeRound(from: &$0) }
     }
 }

@@ -1,4 +1,3 @@
-import ClusterTransport
 import Gateway
 import Identifiers
 import Node
@@ -27,10 +26,7 @@ final class BacklogCounter: Sendable {
         for runner in node.groups.instances {
             var found = await count(runner.group)
             for peer in node.peers(having: runner) where found == nil {
-                found = try? await node.ask(peer, BacklogRequest(group: runner.group).encoded(), timeout: .seconds(10))
-                {
-                    try $0.optional { try $0.list(BacklogRequest.demand) }
-                }
+                found = try? await node.ask(BacklogRequest(group: runner.group), of: peer, timeout: .seconds(10))
             }
             guard let found else { return nil }
             all += found
@@ -66,9 +62,7 @@ final class BacklogCounter: Sendable {
     }
 
     var peerHandler: PeerHandler {
-        PeerHandler(BacklogRequest.self) { request, incoming in
-            Task { incoming.reply(BacklogRequest.answer(await self.count(request.group))) }
-        }
+        PeerHandler(BacklogRequest.self) { request, _ in await self.count(request.group) }
     }
 
     // MARK: The metric
@@ -100,9 +94,8 @@ private struct BacklogRequest: PeerRequest {
     init(from reader: inout ByteReader, group: GroupID) { self.group = group }
     func write(to writer: inout ByteWriter) {}
 
-    static func answer(_ all: [JobDemand]?) -> [UInt8] {
-        var writer = ByteWriter()
-        writer.write(all) { writer, all in
+    func write(answer: [JobDemand]?, to writer: inout ByteWriter) {
+        writer.write(answer) { writer, all in
             writer.write(UInt64(all.count))
             for item in all {
                 writer.write(item.tenantID)
@@ -111,10 +104,13 @@ private struct BacklogRequest: PeerRequest {
                 writer.write(item.running)
             }
         }
-        return writer.bytes
     }
 
-    static func demand(_ reader: inout ByteReader) throws -> JobDemand {
+    func answer(from reader: inout ByteReader) throws -> [JobDemand]? {
+        try reader.optional { try $0.list(Self.demand) }
+    }
+
+    private static func demand(_ reader: inout ByteReader) throws -> JobDemand {
         try JobDemand(
             tenantID: reader.string(),
             type: reader.string(),

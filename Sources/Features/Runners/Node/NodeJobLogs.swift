@@ -1,4 +1,3 @@
-import ClusterTransport
 import Gateway
 import HTTPAPI
 import Identifiers
@@ -37,12 +36,8 @@ struct NodeJobLogs: JobLogGateway, NodeService {
     var peerHandlers: [PeerHandler] {
         [
             backlog.peerHandler,
-            PeerHandler(LogPartsRequest.self) { request, incoming in
-                Task { incoming.reply(await partsAnswer(of: request.key)) }
-            },
-            PeerHandler(LogPartRequest.self) { request, incoming in
-                Task { incoming.reply(await partAnswer(request.name, from: request.start)) }
-            },
+            PeerHandler(LogPartsRequest.self) { request, _ in await store.parts(of: request.key) },
+            PeerHandler(LogPartRequest.self) { request, _ in await store.read(request.name, from: request.start) },
         ]
     }
 
@@ -53,51 +48,19 @@ struct NodeJobLogs: JobLogGateway, NodeService {
     }
 
     func parts(of key: Int64?) async -> (parts: [JobLogPart], silent: [UInt64]) {
-        await withTaskGroup(of: (NodeID, [JobLogPart]?).self) { group in
-            for node in base.groups.membership.configuration.allMembers where node != base.node {
-                group.addTask {
-                    let request = LogPartsRequest(key: key).encoded()
-                    let parts = try? await base.ask(node, request, timeout: Self.diskPatience) {
-                        try $0.list { try JobLogPart(from: &$0) }
-                    }
-                    return (node, parts)
-                }
-            }
-            var (parts, silent) = (await store.parts(of: key), [UInt64]())
-            for await (node, theirs) in group {
-                if let theirs { parts += theirs } else { silent.append(node.rawValue) }
-            }
-            return (parts, silent.sorted())
-        }
+        async let own = store.parts(of: key)
+        let others = base.groups.membership.configuration.allMembers.filter { $0 != base.node }.sorted()
+        let answers = await base.link?.askAll(LogPartsRequest(key: key), of: others, timeout: Self.diskPatience) ?? [:]
+        let silent = others.filter { answers[$0] == nil }
+        return (await own + others.flatMap { answers[$0] ?? [] }, silent.map(\.rawValue))
     }
 
     func read(_ name: String, of node: UInt64, from start: Int64) async throws(InspectionFailure) -> (
         part: JobLogPart, bytes: [UInt8]
     )? {
         if NodeID(node) == base.node { return await store.read(name, from: start) }
-        let request = LogPartRequest(name: name, start: start).encoded()
-        return try await base.ask(NodeID(node), request, timeout: Self.diskPatience) {
-            try $0.optional { (part: try JobLogPart(from: &$0), bytes: try $0.byteArray()) }
-        }
-    }
-
-    /// For another node.
-    func partsAnswer(of key: Int64?) async -> [UInt8] {
-        let parts = await store.parts(of: key)
-        var writer = ByteWriter()
-        writer.write(UInt64(parts.count))
-        for part in parts { part.write(to: &writer) }
-        return writer.bytes
-    }
-
-    /// For another node.
-    func partAnswer(_ name: String, from start: Int64) async -> [UInt8] {
-        var writer = ByteWriter()
-        writer.write(await store.read(name, from: start)) { writer, found in
-            found.part.write(to: &writer)
-            writer.write(found.bytes)
-        }
-        return writer.bytes
+        let request = LogPartRequest(name: name, start: start)
+        return try await base.ask(request, of: NodeID(node), timeout: Self.diskPatience)
     }
 }
 
@@ -111,6 +74,15 @@ extension LogPartsRequest: PeerRequest {
 
     func write(to writer: inout ByteWriter) { writer.write(key) }
     init(from reader: inout ByteReader, group: GroupID) throws { key = try reader.optional { try $0.int64() } }
+
+    func write(answer: [JobLogPart], to writer: inout ByteWriter) {
+        writer.write(UInt64(answer.count))
+        for part in answer { part.write(to: &writer) }
+    }
+
+    func answer(from reader: inout ByteReader) throws -> [JobLogPart] {
+        try reader.list { try JobLogPart(from: &$0) }
+    }
 }
 
 /// Asks for the next bytes of one part.
@@ -120,6 +92,7 @@ struct LogPartRequest: Hashable {
 }
 
 extension LogPartRequest: PeerRequest {
+    typealias Answer = (part: JobLogPart, bytes: [UInt8])?
     static let kind: UInt8 = 161
 
     func write(to writer: inout ByteWriter) {
@@ -129,5 +102,16 @@ extension LogPartRequest: PeerRequest {
 
     init(from reader: inout ByteReader, group: GroupID) throws {
         (name, start) = (try reader.string(), try reader.int64())
+    }
+
+    func write(answer: Answer, to writer: inout ByteWriter) {
+        writer.write(answer) { writer, found in
+            found.part.write(to: &writer)
+            writer.write(found.bytes)
+        }
+    }
+
+    func answer(from reader: inout ByteReader) throws -> Answer {
+        try reader.optional { (part: try JobLogPart(from: &$0), bytes: try $0.byteArray()) }
     }
 }

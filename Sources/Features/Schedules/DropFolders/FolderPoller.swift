@@ -92,8 +92,7 @@ struct FolderPoller {
             guard let kind, kind != 0 else { return true }
             mayGiveBack = kind == S_IFDIR
             // A failure shows on no schedule, and the next round tries again.
-            if (try? await inspect()) != nil, offers.isEmpty { return true }
-            return false
+            return (try? await inspect()) != nil && offers.isEmpty
         }
     }
 

@@ -1,5 +1,4 @@
 import AlarmsFeature
-import ClusterTransport
 import Gateway
 import Identifiers
 import Logs
@@ -85,11 +84,7 @@ struct SettingsService: NodeService {
 
     var peerHandlers: [PeerHandler] {
         guard let keeper else { return [] }
-        return [
-            PeerHandler(SettingsQuestion.self) { question, incoming in
-                Task { incoming.reply((try? await keeper.answer(question).json()) ?? []) }
-            }
-        ]
+        return [PeerHandler(SettingsQuestion.self) { question, _ in await keeper.answer(question) }]
     }
 
     func observer(of group: GroupID) -> (any StateObserver)? {

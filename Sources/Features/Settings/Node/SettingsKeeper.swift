@@ -1,6 +1,5 @@
 import Alarms
 import AlarmsFeature
-import ClusterTransport
 import FeatureKit
 import Health
 import Identifiers
@@ -98,19 +97,11 @@ final class SettingsKeeper: Sendable {
         -> [UInt64: SettingsQuestion.Answer]
     {
         guard let link = node.link else { return [:] }
-        let payload = question.encoded()
         let timeout =
             question.names?.contains(where: SettingsTrial.concernsService) == true
             ? Self.trialTimeout : Self.answerTimeout
-        return await withTaskGroup(of: [UInt64: SettingsQuestion.Answer].self) { tasks in
-            for peer in link.reach.connected where isAsked(peer) {
-                tasks.addTask {
-                    let bytes = try? await link.request(payload, to: peer, timeout: timeout)
-                    return (try? bytes.map { [peer.rawValue: try SettingsQuestion.Answer(json: $0)] }) ?? [:]
-                }
-            }
-            return await tasks.reduce(into: [:]) { all, part in all.merge(part) { first, _ in first } }
-        }
+        let answers = await link.askAll(question, of: link.reach.connected.filter(isAsked), timeout: timeout)
+        return Dictionary(uniqueKeysWithValues: answers.map { ($0.key.rawValue, $0.value) })
     }
 
     /// Asks the members for a joining node's first copy. False if none has answered.

@@ -40,4 +40,10 @@ extension SettingsQuestion: PeerRequest {
     // Texts, numbers and lists always encode.
     func write(to writer: inout ByteWriter) { writer.write((try? json()) ?? []) }
     init(from reader: inout ByteReader, group: GroupID) throws { try self.init(json: reader.byteArray()) }
+
+    func write(answer: Answer, to writer: inout ByteWriter) {
+        writer.append(contentsOf: (try? answer.json()) ?? [])
+    }
+
+    func answer(from reader: inout ByteReader) throws -> Answer { try Answer(json: reader.rest()) }
 }

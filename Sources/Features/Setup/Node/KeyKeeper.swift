@@ -2,7 +2,6 @@ import Alarms
 import AlarmsFeature
 import Authentication
 import ClusterCertificates
-import ClusterTransport
 import FeatureKit
 import Foundation
 import Gateway
@@ -75,7 +74,7 @@ actor KeyKeeper: NodeService {
     }
 
     nonisolated var peerHandlers: [PeerHandler] {
-        [PeerHandler(OfferKeyring.self) { offer, incoming in Task { incoming.reply(await self.answer(offer)) } }]
+        [PeerHandler(OfferKeyring.self) { offer, _ in await self.answer(offer) }]
     }
 
     func run() async {
@@ -120,21 +119,17 @@ actor KeyKeeper: NodeService {
 
     private var peers: [NodeID] { node.members.filter { $0 != node.node }.sorted() }
 
-    private func answer(_ offer: OfferKeyring) -> [UInt8] {
-        var writer = ByteWriter(reserving: 64)
+    private func answer(_ offer: OfferKeyring) -> OfferKeyring.Answer {
         do {
             let keyring = try Keyring(json: Array(offer.json.utf8))
             guard try keyring.clusterID().description == settings.clusterID else {
                 throw SetupFailure("the CA is that of another cluster")
             }
             try adopt(keyring)
-            writer.write(true)
-            writer.write(keys.keyring.version)
+            return (true, keys.keyring.version)
         } catch {
-            writer.write(false)
-            writer.write("\(error)")
+            return (false, "\(error)")
         }
-        return writer.bytes
     }
 
     /// - Returns: why some of the members do not have exactly this keyring in use.
@@ -143,10 +138,8 @@ actor KeyKeeper: NodeService {
         var obstacles: [String] = []
         for member in members {
             do {
-                let request = OfferKeyring(json: try keyring.json()).encoded()
-                let (isAdopted, text) = try await node.ask(member, request, timeout: .seconds(5)) {
-                    @Sendable reader in (try reader.bool(), try reader.string())
-                }
+                let request = OfferKeyring(json: try keyring.json())
+                let (isAdopted, text) = try await node.ask(request, of: member, timeout: .seconds(5))
                 if isAdopted { confirmed[member] = text }
                 if text != keyring.version { obstacles.append("node \(member): \(isAdopted ? "it is ahead" : text)") }
             } catch {
@@ -235,6 +228,8 @@ actor KeyKeeper: NodeService {
 
 /// Keys go only to the address that the sender has dialled. No request asks for them.
 private struct OfferKeyring: PeerRequest {
+    /// The text is the version of the keyring that is now in use, or why the offer was not adopted.
+    typealias Answer = (isAdopted: Bool, text: String)
     static let kind: UInt8 = 240
 
     let json: String
@@ -243,18 +238,18 @@ private struct OfferKeyring: PeerRequest {
     init(from reader: inout ByteReader, group: GroupID) throws { json = try reader.string() }
 
     func write(to writer: inout ByteWriter) { writer.write(json) }
+
+    func write(answer: Answer, to writer: inout ByteWriter) {
+        writer.write(answer.isAdopted)
+        writer.write(answer.text)
+    }
+
+    func answer(from reader: inout ByteReader) throws -> Answer { (try reader.bool(), try reader.string()) }
 }
 
 /// Stands in for the keeper on a node whose certificates are managed by hand, while its cluster is being adopted.
 struct KeylessNode: NodeService {
     var peerHandlers: [PeerHandler] {
-        [
-            PeerHandler(OfferKeyring.self) { _, incoming in
-                var writer = ByteWriter(reserving: 128)
-                writer.write(false)
-                writer.write("it needs 'thalweg cluster setup --ca FOLDER' and a restart")
-                incoming.reply(writer.bytes)
-            }
-        ]
+        [.atOnce(OfferKeyring.self) { _, _ in (false, "it needs 'thalweg cluster setup --ca FOLDER' and a restart") }]
     }
 }

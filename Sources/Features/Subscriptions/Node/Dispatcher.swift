@@ -6,6 +6,7 @@ import OutboundHTTP
 import StateMachine
 import Subscriptions
 import Synchronization
+import Waiting
 
 /// Keeps one worker running for each subscription, while this node leads their group and is not held.
 final class Dispatcher: NodeService {
@@ -87,11 +88,11 @@ final class Dispatcher: NodeService {
         let context = context(with: neighbours.withLock { $0 })
         // Until this round knows better, the last one's result must not count: a seek may have gone back since.
         unread.withLock { $0 = nil }
-        repeat {
-            guard let rows = await context.subscriptions() else { continue }
+        await waitUntil(pause: .milliseconds(200)) {
+            guard let rows = await context.subscriptions() else { return false }
             let stored = rows.map { ($0.key, $0.deadLetters > 0 ? EventCursor() : $0.position ?? EventCursor()) }
             unread.withLock { $0 = Dictionary(stored) { $1 } }
-            return await withTaskGroup(of: Void.self) { tasks in
+            await withTaskGroup(of: Void.self) { tasks in
                 for (place, row) in rows.enumerated() where !Task.isCancelled {
                     if place >= Self.passesAtOnce { await tasks.next() }
                     tasks.addTask {
@@ -104,7 +105,8 @@ final class Dispatcher: NodeService {
                     }
                 }
             }
-        } while (try? await Task.sleep(for: .milliseconds(200))) != nil
+            return true
+        }
     }
 
     func unreadSince(in group: GroupID) -> GroupTime? {

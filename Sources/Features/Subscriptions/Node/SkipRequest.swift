@@ -1,4 +1,3 @@
-import ClusterTransport
 import Identifiers
 import Node
 import Records
@@ -9,6 +8,8 @@ import Synchronization
 
 /// Asks the node that delivers to a webhook to give up an event. Only that node knows which events are failing.
 struct SkipRequest: PeerRequest {
+    /// The id of the event that was given up.
+    typealias Answer = String?
     static let kind: UInt8 = 211
 
     let subscription: Key
@@ -18,6 +19,12 @@ struct SkipRequest: PeerRequest {
     func write(to writer: inout ByteWriter) {
         writer.write(subscription.rawValue)
         writer.write(eventID)
+    }
+
+    func write(answer: Answer, to writer: inout ByteWriter) { writer.append(contentsOf: (answer ?? "").utf8) }
+
+    func answer(from reader: inout ByteReader) throws -> Answer {
+        reader.isAtEnd ? nil : String(decoding: try reader.rest(), as: UTF8.self)
     }
 }
 
@@ -43,8 +50,7 @@ final class RunningWebhooks: Sendable {
         // A replica knows its leader. Reports tell the other nodes where the group is.
         let leader = runner.isElsewhere ? nil : runner.view.withLock { $0.leader }
         for peer in leader.map({ [$0] }) ?? node.peers(having: runner) where peer != node.node {
-            let answer = try? await node.link?.request(request.encoded(), to: peer, timeout: .seconds(10))
-            if let answer, !answer.isEmpty { return String(decoding: answer, as: UTF8.self) }
+            if let id: String = try? await node.link?.ask(request, of: peer, timeout: .seconds(10)) { return id }
         }
         return nil
     }
@@ -53,9 +59,5 @@ final class RunningWebhooks: Sendable {
         await deliveries.withLock { $0[request.subscription] }?.skip(eventID: request.eventID)
     }
 
-    var peerHandler: PeerHandler {
-        PeerHandler(SkipRequest.self) { [self] request, incoming in
-            Task { incoming.reply(Array((await skipHere(request) ?? "").utf8)) }
-        }
-    }
+    var peerHandler: PeerHandler { PeerHandler(SkipRequest.self) { [self] request, _ in await skipHere(request) } }
 }
