@@ -37,6 +37,7 @@ final class SupervisedPlugin: Sendable {
 
     /// In milliseconds. A process that lived for as long was not failing at its start.
     private static let longestDelay: Int64 = 30_000
+    private static let pause = Duration.milliseconds(100)
 
     let id: String
     let digest: String
@@ -89,13 +90,13 @@ final class SupervisedPlugin: Sendable {
                 try await self.runOnce(keeper, worker)
             } catch let failure as JobFailure where failure.code == "NOT_ALLOWED" {
                 self.show("declined", failure.text)
-                await waitUntil(pause: .milliseconds(100)) { self.isRetired }
+                await waitUntil(pause: Self.pause) { self.isRetired }
             } catch {
                 self.show("failed", (error as? ClientFailure)?.message ?? "\(error)")
             }
             failures = Attempt.now - start > Self.longestDelay ? 0 : min(failures + 1, 10)
             let end = Attempt.now + min(Self.longestDelay, 500 << failures)
-            await waitUntil(pause: .milliseconds(100)) { Attempt.now >= end || self.isRetired }
+            await waitUntil(pause: Self.pause) { Attempt.now >= end || self.isRetired }
         }
     }
 
@@ -116,7 +117,7 @@ final class SupervisedPlugin: Sendable {
                 (state.word, state.running) = ("running", plugin)
             }
             await self.serve(plugin, keeper, worker)
-            while plugin.failure == nil, self.state.withLock({ $0.loans > 0 }), await Self.pause() {}
+            await waitUntil(pause: Self.pause) { plugin.failure != nil || self.state.withLock { $0.loans <= 0 } }
             if let failure = plugin.failure { throw PluginError(failure) }
         }
     }
@@ -154,7 +155,7 @@ final class SupervisedPlugin: Sendable {
                     self.show("declined", "This runner takes no jobs of type \(type): \(refusal.message)")
                 }
             }
-            while !self.isRetired, plugin.failure == nil, await Self.pause() {}
+            await waitUntil(pause: Self.pause) { self.isRetired || plugin.failure != nil }
             self.state.withLock { $0.running = nil }
             for stop in stops { stop.yield(SIGTERM) }
         }

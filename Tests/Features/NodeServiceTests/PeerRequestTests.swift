@@ -1,6 +1,7 @@
 import Gateway
 import Identifiers
 import Records
+import StateMachine
 import Testing
 
 @testable import IdentityFeature
