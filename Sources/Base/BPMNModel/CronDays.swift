@@ -1,4 +1,4 @@
-import Encodings
+import Basics
 
 /// A calendar day, with the properties that cron expressions need.
 struct CronDay {

@@ -1,4 +1,4 @@
-import Encodings
+import Basics
 
 /// A cron expression with six fields: second, minute, hour, day of month, month, day of week; all in UTC. Knows `*`,
 /// lists, ranges, steps, names of months and days, the macros `@yearly`, `@monthly`, `@weekly`, `@daily`, `@hourly`,

@@ -1,4 +1,4 @@
-import Randomness
+import Basics
 
 /// Numeric functions (DMN 1.3, table 76).
 extension BuiltinFunction {

@@ -1,5 +1,4 @@
-import Encodings
-import Randomness
+import Basics
 
 /// String functions (DMN 1.3, table 74) and those of Camunda. Positions count characters as code points, from 1.
 extension BuiltinFunction {

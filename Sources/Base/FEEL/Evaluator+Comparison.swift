@@ -1,4 +1,4 @@
-import Encodings
+import Basics
 
 /// Equality and order (DMN 1.3, 10.3.2.3).
 extension Evaluator {

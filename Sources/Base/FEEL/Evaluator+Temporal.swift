@@ -1,4 +1,4 @@
-import Encodings
+import Basics
 
 /// Arithmetic and properties of dates, times and durations (DMN 1.3, tables 45 to 53 and 65).
 extension Evaluator {

@@ -1,4 +1,4 @@
-import Encodings
+import Basics
 
 /// A day of the proleptic Gregorian calendar, of the years ±999,999,999.
 package struct FEELDate: Sendable, Hashable, CustomStringConvertible {

@@ -1,4 +1,4 @@
-import Encodings
+import Basics
 
 /// A date with a time of day, local or in a zone.
 package struct FEELDateTime: Sendable, Hashable, CustomStringConvertible {

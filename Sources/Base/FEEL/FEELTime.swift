@@ -1,4 +1,4 @@
-import Encodings
+import Basics
 
 /// The zone of a time of day or a date-time.
 package enum FEELZone: Sendable, Hashable {

@@ -1,4 +1,4 @@
-import Encodings
+import Basics
 
 /// The POSIX `TZ` rule at the end of a TZif file (RFC 8536, section 3.3): a standard offset, and daylight saving
 /// between two days of every year.

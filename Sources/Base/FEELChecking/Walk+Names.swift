@@ -1,5 +1,5 @@
+import Basics
 import FEEL
-import Suggestions
 
 /// Variables, paths and filters.
 extension Walk {

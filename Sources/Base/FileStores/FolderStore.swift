@@ -1,6 +1,6 @@
 import Glibc
 import ProcessKit
-import StorageFiles
+import System
 
 /// A folder on a local or shared file system that has hard links. Only its owner and group may read it.
 struct FolderStore: FileStore {

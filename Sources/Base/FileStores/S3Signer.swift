@@ -1,6 +1,5 @@
-import Encodings
+import Basics
 import Glibc
-import Hashing
 
 /// Signs requests to S3 with AWS Signature Version 4.
 struct S3Signer: Sendable {

@@ -1,5 +1,5 @@
+import Basics
 import Glibc
-import HTTPMessages
 import OutboundHTTP
 import ProcessKit
 import Synchronization

@@ -1,5 +1,5 @@
+import Basics
 import Foundation
-import Hashing
 
 /// A connection to an SMTP server that is ready to take mails, one after the other. Every call blocks.
 package final class SMTPSession {

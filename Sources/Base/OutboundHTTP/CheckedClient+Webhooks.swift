@@ -1,5 +1,5 @@
+import Basics
 import Foundation
-import Hashing
 
 extension CheckedClient {
     /// Posts a CloudEvent in structured mode, signed as Standard Webhooks 1.0 specifies.

@@ -1,4 +1,4 @@
-import HTTPMessages
+import Basics
 
 /// Sends a node's requests to one URL, and only to addresses that the rules allow. Makes one attempt for each call.
 /// Connections stay open until `close`, which must be called.

@@ -1,5 +1,5 @@
+package import Basics
 import Foundation
-package import HTTPMessages
 
 extension HeaderList {
     /// The wait that `Retry-After` asks for, in seconds or as a date. A date counts from the response's own `Date`,

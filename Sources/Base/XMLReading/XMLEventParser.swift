@@ -1,5 +1,5 @@
+import Basics
 import CExpat
-import TextFiles
 
 /// Receives the events of an `XMLEventParser`. An error stops the parser, which then throws it.
 package protocol XMLEventHandler: AnyObject {

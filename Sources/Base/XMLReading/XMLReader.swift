@@ -1,4 +1,4 @@
-import TextFiles
+import Basics
 
 /// Reads XML with expat: namespaces, positions and limits; never a DTD, never an entity of the file's own.
 package struct XMLReader {

@@ -1,4 +1,4 @@
-import Checksum
+import Basics
 import Records
 
 /// The frame around each small file of a backup: a format version, the content, and a CRC-32C of both.

@@ -1,4 +1,4 @@
-package import Identifiers
+package import Basics
 import Records
 
 /// Describes a backup: a snapshot of every group, and the log that brings all of them to one moment

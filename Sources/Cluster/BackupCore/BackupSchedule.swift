@@ -1,4 +1,4 @@
-package import Identifiers
+package import Basics
 
 /// Decides when a backup is due and which ones have expired. Durations are in milliseconds.
 package struct BackupSchedule: Sendable {

@@ -1,4 +1,4 @@
-package import Identifiers
+package import Basics
 
 /// Finds where to stop replaying each group's log so that no group remembers an effect whose cause another has lost.
 ///

@@ -1,4 +1,4 @@
-package import Identifiers
+package import Basics
 import Records
 
 /// The file `hold` of a data folder.

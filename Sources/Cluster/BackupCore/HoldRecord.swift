@@ -1,4 +1,4 @@
-package import Identifiers
+package import Basics
 package import Records
 
 /// Whether a cluster may act on the world (`docs/internals/backups.md`). Its nodes pass this on, and keep the latest.

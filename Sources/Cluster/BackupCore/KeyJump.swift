@@ -1,4 +1,4 @@
-package import Identifiers
+package import Basics
 import RaftCore
 
 /// Where a restored group continues its keys (`docs/internals/backups.md`).

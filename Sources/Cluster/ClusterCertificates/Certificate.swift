@@ -1,5 +1,5 @@
 internal import COpenSSL
-import PEM
+import System
 
 /// A private key. Confined to the thread that created it.
 final class PrivateKey {

@@ -1,5 +1,5 @@
 import Glibc
-import StorageFiles
+import System
 
 /// The files of one certificate folder. Reads are limited in size and writes are atomic.
 struct CertificateFiles {

@@ -1,9 +1,9 @@
+package import Basics
 import Glibc
-package import Identifiers
-package import Logs
 import Networking
 package import RaftCore
 import Synchronization
+package import System
 
 /// The transport between the nodes of a cluster: mutual TLS 1.3, three streams in each direction, and bounded queues.
 ///

@@ -1,4 +1,4 @@
-package import Identifiers
+package import Basics
 
 /// Durably records each member's data folder id. A reformatted folder has lost its node's votes and acknowledgements,
 /// and must not return under the same node id. Used by the transport's thread.

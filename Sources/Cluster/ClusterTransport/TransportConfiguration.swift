@@ -1,4 +1,4 @@
-package import Identifiers
+package import Basics
 
 /// Where a node of the cluster listens for the others.
 package struct PeerAddress: Hashable, Sendable, CustomStringConvertible {

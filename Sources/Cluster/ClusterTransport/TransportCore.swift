@@ -1,8 +1,8 @@
-import Identifiers
-import Logs
+import Basics
 import Networking
 import RaftCore
 import Synchronization
+import System
 
 /// The state of a node's transport. Used only on the loop's thread, and before the loop starts.
 final class TransportCore {

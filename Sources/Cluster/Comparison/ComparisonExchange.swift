@@ -1,4 +1,4 @@
-package import Identifiers
+package import Basics
 package import StateMachine
 
 /// A query to a member whose state is being compared. Each is a bounded piece of work. A member that gets no more

@@ -1,4 +1,4 @@
-package import Identifiers
+package import Basics
 
 /// The result of comparing members' states.
 package struct ComparisonResult: Hashable, Sendable {

@@ -1,4 +1,4 @@
-package import Identifiers
+package import Basics
 
 /// The backups of one node.
 package struct BackupStatus: Hashable, Sendable {

@@ -1,5 +1,5 @@
+package import Basics
 package import Comparison
-package import Identifiers
 
 /// An operator's request to compare states.
 package struct ComparisonRequest: Hashable, Sendable {

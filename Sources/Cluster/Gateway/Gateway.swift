@@ -1,5 +1,4 @@
-package import Identifiers
-package import Outcomes
+package import Basics
 package import StateMachine
 
 /// The options of a command's request.

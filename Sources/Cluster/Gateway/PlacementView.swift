@@ -1,4 +1,4 @@
-package import Identifiers
+package import Basics
 
 /// The current and planned placement of the groups of instances, as known to one node.
 package struct PlacementView: Hashable, Sendable {

@@ -1,4 +1,4 @@
-package import Identifiers
+package import Basics
 package import StateMachine
 
 /// A command that hands out work, of which every group may have some (`docs/internals/runners.md`).

@@ -1,4 +1,4 @@
-package import Identifiers
+package import Basics
 package import Records
 
 /// What a batch operation does to each of its items.

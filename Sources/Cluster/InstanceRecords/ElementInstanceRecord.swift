@@ -1,5 +1,5 @@
 public import BPMNModel
-public import Identifiers
+public import Basics
 public import Records
 
 /// The lifecycle of an element instance.

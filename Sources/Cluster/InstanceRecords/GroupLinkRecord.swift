@@ -1,4 +1,4 @@
-package import Identifiers
+package import Basics
 package import Records
 
 /// The sequence numbers of the transfers between this group and another.

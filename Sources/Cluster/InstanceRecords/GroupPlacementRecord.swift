@@ -1,4 +1,4 @@
-package import Identifiers
+package import Basics
 package import Records
 
 /// A group of instances, as the cluster's group and the first group of instances know it (`docs/internals/groups.md`).

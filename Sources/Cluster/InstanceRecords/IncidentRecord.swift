@@ -1,4 +1,4 @@
-public import Identifiers
+public import Basics
 public import Records
 
 public enum IncidentType: String, SpelledWord, CaseIterable {

@@ -1,4 +1,4 @@
-import Identifiers
+import Basics
 import Records
 
 /// The name under which a process takes each message once (`docs/internals/engine.md`). It is the id of the process,

@@ -1,4 +1,4 @@
-package import Identifiers
+package import Basics
 package import StateMachine
 
 /// Queries for what is due at a given group time.

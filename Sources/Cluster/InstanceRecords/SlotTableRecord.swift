@@ -1,4 +1,4 @@
-package import Identifiers
+package import Basics
 package import Records
 
 /// A group's view of which group owns each slot. It is a single row, absent in a cluster that never had more than one

@@ -1,7 +1,7 @@
-import Identifiers
-import Logs
+import Basics
 import ReplicaCore
 import Synchronization
+import System
 
 /// The file `clock`, by which the next start recognises a gap: the trusted date, the time waited since a gap, and the
 /// date at which that was counted.

@@ -1,12 +1,11 @@
+import Basics
 import ClusterCertificates
 import ClusterTransport
 import Gateway
-import Identifiers
-import Logs
 import RaftCore
 import ReplicaCore
 import Synchronization
-import Waiting
+import System
 
 /// Drives the node's `ClockKeeper`: corrects the date, allows expiry, and bars a node with a wrong date from leading.
 final class ClockMonitor: NodeService, ClockGateway {

@@ -1,11 +1,11 @@
+import Basics
 import ClusterCertificates
 import ClusterTransport
 import Gateway
-import Identifiers
-import Logs
 import ReplicaCore
 import StateMachine
 import StateStore
+import System
 
 /// The parts that a cluster node has in addition to those of a single server.
 struct ClusterParts: Sendable {

@@ -1,10 +1,10 @@
-import Identifiers
-import Logs
+import Basics
 import RaftLog
 import SQLite
 import StateMachine
 import StateStore
 import Synchronization
+import System
 
 /// Tracks damage found in this node's files, and reports it in the log (once), the metrics and the readiness check. A
 /// group with other members fetches their files, and the scan repairs the log. Other damage needs an operator.

@@ -1,5 +1,5 @@
+import Basics
 import Glibc
-import Identifiers
 import RaftLog
 
 /// Why a data folder cannot be used, and what to do.

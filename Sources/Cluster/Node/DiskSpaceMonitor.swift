@@ -1,6 +1,6 @@
-import Logs
 import ReplicaCore
 import Synchronization
+import System
 
 /// Checks the free disk space and applies the verdict of `SpaceLimit`.
 final class DiskSpaceMonitor: Sendable {

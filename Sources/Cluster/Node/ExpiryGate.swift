@@ -1,4 +1,4 @@
-import Identifiers
+import Basics
 import Synchronization
 
 /// Gives the node's services a short time to catch up before history is deleted. Concurrent requests share a round.

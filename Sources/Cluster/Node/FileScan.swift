@@ -1,11 +1,11 @@
+import Basics
 import Foundation
-import Identifiers
-import Logs
 import RaftLog
 import SQLite
 import StateMachine
 import StateStore
 import Synchronization
+import System
 
 /// Slowly reads all state, history and log files on a background thread, verifying each page's checksum and each
 /// state's digest. This finds damage in unused data while other replicas can still repair it.

@@ -1,6 +1,6 @@
+package import Basics
 import Foundation
 import Glibc
-package import Identifiers
 package import StateMachine
 package import StateStore
 

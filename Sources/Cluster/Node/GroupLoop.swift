@@ -1,7 +1,6 @@
+import Basics
 import Gateway
-import Identifiers
 import InstanceRecords
-import Logs
 import RaftCore
 import RaftLog
 import ReplicaCore
@@ -9,6 +8,7 @@ import SQLite
 import StateMachine
 import StateStore
 import Synchronization
+import System
 
 /// Drives a group's `GroupHost`: feeds it inputs and performs its actions. Sending and log writes are left to
 /// `GroupRounds`, which batches them across groups.

@@ -1,12 +1,12 @@
+import Basics
 import Gateway
-import Identifiers
 import InstanceRecords
-import Logs
 import RaftCore
 import ReplicaCore
 import StateMachine
 import StateStore
 import Synchronization
+import System
 
 /// Shows a group's state to the rest of the node after each turn: its view, topology, feature level and placement.
 struct GroupPublisher {

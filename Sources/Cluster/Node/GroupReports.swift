@@ -1,7 +1,7 @@
-import Identifiers
-import Logs
+import Basics
 import ReplicaCore
 import StateMachine
+import System
 
 /// Logs what a group's host and replica report, and counts damages and repairs.
 struct GroupReports {

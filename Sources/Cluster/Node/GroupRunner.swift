@@ -1,12 +1,12 @@
+package import Basics
 import Foundation
-package import Identifiers
-import Logs
 import RaftCore
 import RaftLog
 import ReplicaCore
 import StateMachine
 package import StateStore
 package import Synchronization
+import System
 
 /// One group on this node: its mailbox, its published state, and the start and stop of its replica.
 package final class GroupRunner: Sendable {

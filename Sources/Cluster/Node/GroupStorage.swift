@@ -1,12 +1,12 @@
+import Basics
 import Dispatch
-import Identifiers
-import Logs
 import RaftCore
 import RaftLog
 import ReplicaCore
 import SQLite
 import StateMachine
 import StateStore
+import System
 
 /// A group's part of the log, and its state. Performs the storage actions of its `GroupHost`, on the group's thread.
 final class GroupStorage {

@@ -1,9 +1,9 @@
+import Basics
 import Foundation
-import Identifiers
 import RaftCore
 import RaftLog
 import Synchronization
-import Waiting
+import System
 
 /// A thread that steps groups, and sleeps while none of them has anything to do. It runs while it has any.
 final class GroupThread: GroupWaker {

@@ -1,5 +1,5 @@
+import Basics
 import Dispatch
-import Identifiers
 import RaftCore
 import RaftLog
 import ReplicaCore

@@ -1,4 +1,4 @@
-import Identifiers
+import Basics
 import InstanceRecords
 import ReplicaCore
 import StateMachine

@@ -1,12 +1,12 @@
+import Basics
 import Dispatch
-import Identifiers
-import Logs
 package import RaftCore
 import RaftLog
 import ReplicaCore
 import StateMachine
 package import StateStore
 import Synchronization
+import System
 
 /// Moves the event stream and ended instances to the history, on a thread that groups share. Runs when it is woken, and
 /// when a partition expires.

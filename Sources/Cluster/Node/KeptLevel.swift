@@ -1,5 +1,5 @@
+import Basics
 import Glibc
-import Identifiers
 import ReplicaCore
 
 /// While its folder has this file, a node keeps the cluster's feature level from rising, so that the previous release

@@ -1,10 +1,10 @@
+import Basics
 import Gateway
-import Identifiers
-import Logs
 import Networking
 import RaftLog
 import ReplicaCore
 import StateMachine
+import System
 
 /// The parts of a node that all others depend on, created before any thread runs.
 struct NodeBase: Sendable {

@@ -1,7 +1,7 @@
+package import Basics
 import ClusterTransport
 import Foundation
 import Glibc
-package import Identifiers
 import ReplicaCore
 import Synchronization
 

@@ -1,9 +1,9 @@
-package import Identifiers
+package import Basics
 import InstanceRecords
-import Logs
 import ReplicaCore
 package import StateMachine
 import Synchronization
+import System
 
 /// The groups of a node: their mailboxes, and what others may see of their replicas.
 package struct NodeGroups: Sendable {

@@ -1,7 +1,6 @@
+import Basics
 import Gateway
-import Identifiers
 import InstanceRecords
-import Logs
 import Networking
 import RaftCore
 import RaftLog
@@ -9,6 +8,7 @@ import ReplicaCore
 import StateMachine
 import StateStore
 import Synchronization
+import System
 
 /// The parts of a running node, built in dependency order.
 struct NodeParts: Sendable {

@@ -1,9 +1,8 @@
+import Basics
 import ClusterTransport
-import Identifiers
-package import Outcomes
 import RaftCore
 package import ReplicaCore
-import StateMachine
+package import StateMachine
 import StateStore
 import Synchronization
 

@@ -1,4 +1,4 @@
-import Identifiers
+import Basics
 import ReplicaCore
 
 /// Enforces the request deadlines of all groups on a thread that never touches a disk, so that callers get a timely

@@ -1,6 +1,6 @@
 import Foundation
 import Glibc
-import StorageFiles
+import System
 
 /// The small files of a data folder, which are read whole and written atomically.
 extension DataFolder {

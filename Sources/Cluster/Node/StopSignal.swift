@@ -1,5 +1,5 @@
 import Synchronization
-import Waiting
+import System
 
 /// An interruptible sleep for a periodic thread.
 package final class StopSignal: Sendable {

@@ -1,7 +1,6 @@
+import Basics
 import ClusterTransport
 package import Gateway
-import Identifiers
-package import Logs
 import RaftCore
 import RaftLog
 import ReplicaCore
@@ -9,6 +8,7 @@ import SQLite
 import StateMachine
 import StateStore
 import Synchronization
+package import System
 
 /// A running node: its parts and its gateways.
 package final class ThalwegNode: Sendable {

@@ -1,6 +1,6 @@
-import Identifiers
-import Logs
+import Basics
 import Synchronization
+import System
 
 /// Detects that a group's time is ahead of the node's date, as happens after a server ran with a fast clock. Group time
 /// never goes back, so timers, time-outs and long polls stall until the date catches up.

@@ -1,4 +1,4 @@
-package import Identifiers
+package import Basics
 
 /// A membership change (Raft thesis, chapter 4).
 ///

@@ -1,4 +1,4 @@
-import Identifiers
+import Basics
 
 /// Applies a membership change to a configuration and to the members' progress.
 ///

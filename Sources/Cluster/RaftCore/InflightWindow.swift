@@ -1,4 +1,4 @@
-import Identifiers
+import Basics
 
 /// The unacknowledged append requests to one follower, oldest first.
 ///

@@ -1,4 +1,4 @@
-package import Identifiers
+package import Basics
 
 /// What an entry's payload means to the consensus core.
 package enum EntryKind: UInt8, Hashable, Sendable {

@@ -1,4 +1,4 @@
-package import Identifiers
+package import Basics
 
 /// Why a member had to stop. It takes no further input; its host raises an alarm and ends the process or the replica.
 package enum RaftFault: Error, Hashable, Sendable {

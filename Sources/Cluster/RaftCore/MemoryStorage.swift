@@ -1,4 +1,4 @@
-package import Identifiers
+package import Basics
 
 /// In-memory storage for tests, simulation and benchmarks.
 package final class MemoryStorage: RaftStorage {

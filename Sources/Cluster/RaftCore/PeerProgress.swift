@@ -1,4 +1,4 @@
-package import Identifiers
+package import Basics
 
 /// How a leader sends to a follower.
 package enum ReplicationState: UInt8, Hashable, Sendable {

@@ -1,4 +1,4 @@
-import Identifiers
+import Basics
 
 /// The membership, each member's progress, and the votes of an election.
 struct ProgressTracker: Sendable {

@@ -1,4 +1,4 @@
-package import Identifiers
+package import Basics
 
 package enum VoteResult: Hashable, Sendable {
     case pending

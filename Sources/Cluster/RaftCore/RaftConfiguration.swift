@@ -1,4 +1,4 @@
-package import Identifiers
+package import Basics
 
 /// A member's priority in elections.
 package enum ElectionPriority: Hashable, Sendable {

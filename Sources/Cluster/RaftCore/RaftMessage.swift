@@ -1,4 +1,4 @@
-package import Identifiers
+package import Basics
 
 /// Names one entry: no two different entries of a group share both parts (log matching, Raft paper, section 5.3).
 package struct EntryID: Hashable, Sendable, CustomStringConvertible {

@@ -1,4 +1,4 @@
-import Identifiers
+import Basics
 
 /// Committing and applying entries (Raft paper, sections 5.3 and 5.4.2).
 extension RaftNode {

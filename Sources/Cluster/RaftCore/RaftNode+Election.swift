@@ -1,5 +1,4 @@
-import Identifiers
-import Randomness
+import Basics
 
 /// Elections (Raft paper, section 5.2; thesis, section 9.6 for the pre-vote).
 extension RaftNode {

@@ -1,4 +1,4 @@
-import Identifiers
+import Basics
 
 /// Notices a log that has forked, because a majority was started from old copies of its disks. Raft cannot prevent
 /// that, and an old copy cannot know that it is one. But a follower tells a new leader what it has committed, and stops

@@ -1,4 +1,4 @@
-package import Identifiers
+package import Basics
 
 /// A member's state, for the host and for operators.
 package struct RaftStatus: Hashable, Sendable {

@@ -1,4 +1,4 @@
-import Identifiers
+import Basics
 
 /// Membership changes (Raft thesis, chapter 4). A change takes effect when its entry is applied.
 extension RaftNode {

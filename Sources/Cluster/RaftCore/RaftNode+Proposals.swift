@@ -1,4 +1,4 @@
-import Identifiers
+import Basics
 
 /// Proposals: how entries enter the leader's log.
 extension RaftNode {

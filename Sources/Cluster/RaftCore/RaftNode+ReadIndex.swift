@@ -1,4 +1,4 @@
-import Identifiers
+import Basics
 
 /// Reads that wait for the leader to be confirmed.
 struct ReadQueue: Sendable {

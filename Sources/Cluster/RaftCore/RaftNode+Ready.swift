@@ -1,4 +1,4 @@
-package import Identifiers
+package import Basics
 
 /// Handing work to the host and taking its acknowledgements.
 extension RaftNode {

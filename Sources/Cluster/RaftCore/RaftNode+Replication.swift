@@ -1,4 +1,4 @@
-package import Identifiers
+package import Basics
 
 /// Log replication (Raft paper, section 5.3), both sides.
 extension RaftNode {

@@ -1,4 +1,4 @@
-package import Identifiers
+package import Basics
 
 /// Snapshots (Raft paper, section 7).
 extension RaftNode {

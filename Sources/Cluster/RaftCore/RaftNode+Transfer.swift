@@ -1,4 +1,4 @@
-package import Identifiers
+package import Basics
 
 /// Leadership transfer (Raft thesis, section 3.10).
 extension RaftNode {

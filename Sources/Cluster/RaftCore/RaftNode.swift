@@ -1,5 +1,4 @@
-package import Identifiers
-import Randomness
+package import Basics
 
 /// One member of one replication group: a pure value that takes inputs and says what to do in a `Ready`.
 ///

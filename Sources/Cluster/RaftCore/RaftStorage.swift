@@ -1,4 +1,4 @@
-package import Identifiers
+package import Basics
 
 package enum RaftStorageError: Error, Hashable, Sendable {
     /// The entry was compacted into a snapshot.

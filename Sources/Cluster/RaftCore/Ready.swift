@@ -1,4 +1,4 @@
-package import Identifiers
+package import Basics
 
 /// A member's role (Raft paper, figure 4, with the pre-candidate of the thesis, section 9.6).
 package enum Role: UInt8, Hashable, Sendable {

@@ -1,4 +1,4 @@
-package import Identifiers
+package import Basics
 
 /// What identifies a group's history: the committed entries on both sides of each change of term. No two histories have
 /// a term in common after they part (``Term/next(at:random:)``), so these few entries tell whether any other entry

@@ -1,4 +1,4 @@
-import Identifiers
+import Basics
 
 /// The end of the log that storage has not acknowledged yet, and a received snapshot that is not installed yet.
 ///

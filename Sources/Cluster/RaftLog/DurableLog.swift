@@ -1,4 +1,4 @@
-package import Identifiers
+package import Basics
 package import RaftCore
 
 /// One atomic write to a group's log.

@@ -1,4 +1,4 @@
-import Identifiers
+import Basics
 import RaftCore
 
 /// A contiguous suffix of one group's log. Payloads share their storage with the writer.

@@ -1,4 +1,4 @@
-import Identifiers
+import Basics
 import RaftCore
 
 /// The per-group state needed to validate a write, and the effect of a write on it. Does no I/O.

@@ -1,5 +1,4 @@
-import Checksum
-package import Identifiers
+package import Basics
 import RaftCore
 
 /// The encoding of a group's incarnation, hard state, snapshot and state generation, version 2:

@@ -1,4 +1,4 @@
-import Identifiers
+import Basics
 import RaftCore
 
 /// The newest entries of all groups, under one shared memory limit.

@@ -1,4 +1,4 @@
-import Identifiers
+import Basics
 import RaftCore
 
 /// The requests of one transaction. They are validated against copies of the heads, passed to the store, and published

@@ -1,5 +1,5 @@
+import Basics
 import Glibc
-import Identifiers
 import RaftCore
 
 /// A counting semaphore on which one thread waits.

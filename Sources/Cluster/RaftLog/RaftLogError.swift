@@ -1,5 +1,5 @@
-package import Identifiers
-import StorageFiles
+package import Basics
+import System
 
 /// Why the log refused a request or failed, with the group and index where known.
 package struct RaftLogError: Error, Sendable, Hashable, CustomStringConvertible {

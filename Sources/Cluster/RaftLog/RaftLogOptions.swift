@@ -1,4 +1,4 @@
-package import Identifiers
+package import Basics
 
 /// The node and data directory that a log belongs to. Written at creation and checked on every open.
 package struct LogIdentity: Sendable, Hashable {

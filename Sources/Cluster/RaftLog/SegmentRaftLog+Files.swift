@@ -1,4 +1,4 @@
-import StorageFiles
+import System
 
 /// Inspects a log's files without opening the log.
 extension SegmentRaftLog {

@@ -1,7 +1,7 @@
-package import Identifiers
+package import Basics
 package import RaftCore
-package import StorageFiles
 import Synchronization
+package import System
 
 /// The durable log, stored in fixed-size append-only segment files, with one write and one sync per commit.
 ///

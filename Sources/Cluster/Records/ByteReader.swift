@@ -1,4 +1,4 @@
-public import Identifiers
+public import Basics
 
 /// Reads what `ByteWriter` wrote. Any bytes are safe to read: lengths are checked against what is left.
 public struct ByteReader {

@@ -1,4 +1,4 @@
-public import Identifiers
+public import Basics
 
 /// What a column of a table holds.
 public enum ColumnType: String, Hashable, Sendable {

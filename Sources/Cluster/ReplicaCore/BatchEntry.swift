@@ -1,6 +1,4 @@
-import Checksum
-package import Compression
-package import Identifiers
+package import Basics
 import RaftCore
 import Records
 package import StateMachine

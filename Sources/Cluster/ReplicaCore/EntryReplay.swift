@@ -1,5 +1,4 @@
-import Compression
-package import Identifiers
+package import Basics
 package import RaftCore
 import Records
 package import StateMachine

@@ -1,4 +1,4 @@
-import Identifiers
+import Basics
 import StateMachine
 
 /// What a watch waits for. Watches with equal subjects find the same work.

@@ -1,5 +1,4 @@
-package import Identifiers
-import Outcomes
+package import Basics
 package import RaftCore
 package import StateMachine
 

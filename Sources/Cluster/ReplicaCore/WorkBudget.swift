@@ -1,4 +1,4 @@
-import Identifiers
+import Basics
 import StateMachine
 
 /// Limits the background work of each payer: an instance and all that it called, with their continuations and timers.

@@ -1,4 +1,4 @@
-package import Identifiers
+package import Basics
 import Records
 
 /// The state machine of one group: executes a command on the state and returns events. It is assembled from a

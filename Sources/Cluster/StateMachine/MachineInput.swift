@@ -1,4 +1,4 @@
-package import Identifiers
+package import Basics
 
 /// A client's command with the request it belongs to.
 package struct RequestedCommand: Hashable, Sendable {

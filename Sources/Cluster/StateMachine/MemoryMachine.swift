@@ -1,4 +1,4 @@
-package import Identifiers
+package import Basics
 import Records
 
 /// A machine without a log, on a state in memory, by the rules of the newest feature level. Rehearsals, the tests of

@@ -1,4 +1,4 @@
-package import Identifiers
+package import Basics
 package import Records
 
 /// A module's declarations for a group's state machine: one entry of the catalogue.

@@ -1,4 +1,4 @@
-package import Identifiers
+package import Basics
 
 /// What the runtimes of modules are given from outside the state, by type.
 package struct ModuleEnvironment: Sendable {

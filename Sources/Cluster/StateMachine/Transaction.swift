@@ -1,4 +1,4 @@
-package import Identifiers
+package import Basics
 package import Records
 
 /// The execution of one input: collects events and applies each to the state at once, so that every later step sees

@@ -1,5 +1,5 @@
+package import Basics
 package import Comparison
-package import Identifiers
 import SQLite
 import StateMachine
 

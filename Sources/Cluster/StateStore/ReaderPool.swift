@@ -1,7 +1,7 @@
-package import Identifiers
+package import Basics
 package import StateMachine
 import Synchronization
-import Waiting
+import System
 
 /// Answers queries about a group's live state and history from any thread, a bounded number at a time.
 ///

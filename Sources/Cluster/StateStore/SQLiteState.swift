@@ -1,8 +1,8 @@
-import ClusterState
-package import Identifiers
+package import Basics
 package import InstanceRecords
 package import Records
 package import SQLite
+import StateMachine
 
 /// The state of one group: rows in memory over one SQLite database, `state.db` in the group's folder, with a
 /// write-ahead log.

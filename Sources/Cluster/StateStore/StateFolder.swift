@@ -1,4 +1,4 @@
-package import Identifiers
+package import Basics
 import SQLite
 
 /// The generations of a group's state: `state/<group>/<generation>/state.db`, and the history that belongs to each,

@@ -1,4 +1,4 @@
-import Identifiers
+import Basics
 import InstanceRecords
 
 /// Counts rows by the values of some fields.

@@ -1,4 +1,4 @@
-import Identifiers
+import Basics
 package import InstanceRecords
 import Records
 import Synchronization

@@ -1,5 +1,4 @@
 import Alarms
-import AlarmsCommands
 package import CommandLineClient
 import FeatureKit
 package import HTTPAPI

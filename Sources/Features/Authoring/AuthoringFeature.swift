@@ -1,5 +1,4 @@
 import Authoring
-import AuthoringCommands
 package import CommandLineClient
 import FeatureKit
 package import HTTPAPI

@@ -1,4 +1,3 @@
-import BackupCommands
 package import CommandLineClient
 import FeatureKit
 package import HTTPAPI

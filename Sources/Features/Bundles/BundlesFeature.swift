@@ -1,4 +1,3 @@
-import BundlesCommands
 package import CommandLineClient
 import FeatureKit
 package import HTTPAPI

@@ -1,5 +1,4 @@
 import Changes
-import ChangesCommands
 package import CommandLineClient
 import FeatureKit
 package import HTTPAPI

@@ -1,4 +1,4 @@
-package import Health
+package import Alarms
 
 extension ClusterAdminFeature: RaisesAlarms {
     package var alarms: [AlarmKind] { [.groupsAdded] }

@@ -1,5 +1,3 @@
-package import ClusterAdminCommands
-import ClusterState
 package import CommandLineClient
 import FeatureKit
 package import HTTPAPI

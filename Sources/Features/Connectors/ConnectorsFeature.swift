@@ -1,6 +1,5 @@
 package import CommandLineClient
 import Connectors
-import ConnectorsCommands
 import FeatureKit
 package import HTTPAPI
 import Runners

@@ -1,5 +1,4 @@
 package import CommandLineClient
-import DataTypesCommands
 import FeatureKit
 package import HTTPAPI
 

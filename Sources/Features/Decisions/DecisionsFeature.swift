@@ -1,5 +1,4 @@
 package import CommandLineClient
-import DecisionsCommands
 import FeatureKit
 package import HTTPAPI
 

@@ -1,9 +1,8 @@
 import Authentication
+import Basics
 import ClusterCertificates
 import Gateway
 import HTTPAPI
-import HTTPMessages
-import Identifiers
 import IdentityFeature
 import KeyRotationFeature
 import StateMachine

@@ -1,9 +1,9 @@
+import Basics
 import CommandLineClient
 import Gateway
 import HTTPAPI
-import Identifiers
 import JSON
-import SetupKeys
+import SetupFeature
 import StateMachine
 
 /// The checks that ask the server. One that cannot be made is a finding too.

@@ -1,7 +1,7 @@
+import Basics
 import BuiltInJobs
 import CommandLineClient
 import HTTPAPI
-import Identifiers
 import JSON
 import JobSchema
 import StateMachine

@@ -1,11 +1,9 @@
 import Alarms
 import AlarmsFeature
+import Basics
 import DrillsModel
 import Gateway
 import HTTPAPI
-import HTTPMessages
-import Health
-import Identifiers
 import Identity
 import SetupFeature
 import StateMachine

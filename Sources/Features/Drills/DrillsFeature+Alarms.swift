@@ -1,4 +1,4 @@
-package import Health
+package import Alarms
 
 extension DrillsFeature: RaisesAlarms {
     package var alarms: [AlarmKind] { [.levelKept, .drillFailed] }

@@ -1,7 +1,5 @@
-import ClusterState
-import EventReading
+import Basics
 import EventStream
-import Identifiers
 import JSON
 package import Node
 import Records

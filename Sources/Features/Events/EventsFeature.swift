@@ -1,6 +1,4 @@
 import CommandParsing
-import EventCatalogue
-import EventReading
 import EventStream
 import FeatureKit
 import Gateway

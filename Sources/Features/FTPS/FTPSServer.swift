@@ -1,8 +1,8 @@
+import Basics
 package import HTTPAPI
-import HTTPMessages
-import Lifecycle
 import Networking
 import Synchronization
+import System
 
 package struct FTPSSettings: Sendable {
     let host: String

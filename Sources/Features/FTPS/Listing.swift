@@ -1,5 +1,5 @@
+import Basics
 import HTTPAPI
-import Identifiers
 import Shares
 
 /// Writes the lines of LIST, NLST and MLSD. All times are UTC.

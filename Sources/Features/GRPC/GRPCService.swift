@@ -1,5 +1,5 @@
 package import HTTPAPI
-import Lifecycle
+import System
 
 /// Serves the Zeebe gateway protocol. Each call is translated into a request to its REST route.
 package struct GRPCService: Service {

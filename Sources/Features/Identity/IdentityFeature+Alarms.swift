@@ -1,4 +1,4 @@
-package import Health
+package import Alarms
 
 extension IdentityFeature: RaisesAlarms {
     package var alarms: [AlarmKind] { [.directoryFailing] }

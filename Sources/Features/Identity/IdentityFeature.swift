@@ -2,7 +2,6 @@ package import CommandLineClient
 import FeatureKit
 package import HTTPAPI
 import Identity
-import IdentityCommands
 package import StateMachine
 
 /// Users, roles, tenants, permissions and the audit log.

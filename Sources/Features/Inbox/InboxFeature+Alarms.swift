@@ -1,4 +1,4 @@
-package import Health
+package import Alarms
 
 extension InboxFeature: RaisesAlarms {
     package var alarms: [AlarmKind] { [.taskMail] }

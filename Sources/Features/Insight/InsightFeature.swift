@@ -1,7 +1,6 @@
 package import CommandLineClient
 import FeatureKit
 package import HTTPAPI
-import InsightCommands
 
 /// Stories, statistics and forecasts from the history, and event logs from the lake. It stores nothing.
 package struct InsightFeature: Feature {

@@ -1,7 +1,6 @@
 package import CommandLineClient
 import FeatureKit
 package import HTTPAPI
-import JobLimitsCommands
 package import ProcessEngine
 
 /// Concurrency limits and rates of job types and connections. The process engine enforces them in its own steps.

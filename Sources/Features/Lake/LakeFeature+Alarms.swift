@@ -1,4 +1,4 @@
-package import Health
+package import Alarms
 
 extension LakeFeature: RaisesAlarms {
     package var alarms: [AlarmKind] { [.lakeStalled] }

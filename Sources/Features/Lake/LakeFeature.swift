@@ -2,7 +2,6 @@ package import CommandLineClient
 import FeatureKit
 import Gateway
 package import HTTPAPI
-import LakeCommands
 package import Node
 
 /// Delta Lake tables of all that happens, for analysts' own tools.

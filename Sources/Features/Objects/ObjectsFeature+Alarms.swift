@@ -1,4 +1,4 @@
-package import Health
+package import Alarms
 
 extension ObjectsFeature: RaisesAlarms {
     package var alarms: [AlarmKind] { [.objectStore] }

@@ -2,7 +2,6 @@ package import CommandLineClient
 import FeatureKit
 package import HTTPAPI
 import Objects
-import ObjectsCommands
 package import StateMachine
 
 /// The object store, and Camunda's document API on top of it.

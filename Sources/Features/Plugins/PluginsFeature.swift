@@ -3,7 +3,6 @@ import FeatureKit
 package import HTTPAPI
 package import Node
 import Plugins
-import PluginsCommands
 package import StateMachine
 
 /// Plug-ins: their packages, who has approved them, and their status on the runners.

@@ -2,7 +2,6 @@ package import CommandLineClient
 import FeatureKit
 package import HTTPAPI
 import ProcessEngine
-import ProcessesCommands
 package import StateMachine
 
 /// BPMN processes: deployments, instances, jobs, user tasks, messages and signals.

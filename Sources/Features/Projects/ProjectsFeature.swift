@@ -2,7 +2,6 @@ package import CommandLineClient
 import FeatureKit
 package import HTTPAPI
 package import ProcessesFeature
-import ProjectsCommands
 
 /// A folder of models, settings and tests: testing it, applying it to a tenant, and exporting one.
 package struct ProjectsFeature: Feature {

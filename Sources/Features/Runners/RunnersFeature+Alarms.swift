@@ -1,4 +1,4 @@
-package import Health
+package import Alarms
 
 extension RunnersFeature: RaisesAlarms {
     package var alarms: [AlarmKind] { [.runnerOutdated, .homeMoved] }

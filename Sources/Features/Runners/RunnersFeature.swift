@@ -2,7 +2,6 @@ package import CommandLineClient
 import FeatureKit
 package import HTTPAPI
 import Runners
-import RunnersCommands
 package import StateMachine
 
 /// What the cluster keeps for runners: connections, locks and job logs.

@@ -2,7 +2,6 @@ package import CommandLineClient
 import FeatureKit
 package import HTTPAPI
 import Schedules
-import SchedulesCommands
 package import StateMachine
 
 /// Schedules, calendars and triggers, and the runs that they start.

@@ -3,7 +3,6 @@ import FeatureKit
 package import HTTPAPI
 package import Node
 package import ProcessEngine
-import ServicesCommands
 
 /// The service repository and the bindings of service nodes. The process engine runs those nodes in its own steps.
 package struct ServicesFeature: Feature {

@@ -1,4 +1,4 @@
-package import Health
+package import Alarms
 
 extension SettingsFeature: RaisesAlarms {
     package var alarms: [AlarmKind] { [.settingsDiffer, .settingsUnusable, .retentionUnknown] }

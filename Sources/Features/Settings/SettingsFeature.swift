@@ -2,7 +2,6 @@ package import CommandLineClient
 import FeatureKit
 package import HTTPAPI
 package import Node
-import SettingsCommands
 import SettingsModel
 package import StateMachine
 

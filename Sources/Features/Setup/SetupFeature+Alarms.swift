@@ -1,4 +1,4 @@
-package import Health
+package import Alarms
 
 extension SetupFeature: RaisesAlarms {
     package var alarms: [AlarmKind] { [.recoveryKitStale] }

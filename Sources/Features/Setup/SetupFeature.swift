@@ -5,7 +5,6 @@ package import Gateway
 package import HTTPAPI
 import Invitations
 package import Node
-import SetupKeys
 package import StateMachine
 
 /// Clusters that `cluster setup` has made: they admit nodes by token, and renew their own certificates.

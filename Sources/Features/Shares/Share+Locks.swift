@@ -1,5 +1,5 @@
+import Basics
 import HTTPAPI
-import Identifiers
 package import Objects
 import StateMachine
 

@@ -1,7 +1,6 @@
 import Gateway
 package import HTTPAPI
 import Objects
-import Outcomes
 import Records
 import StateMachine
 

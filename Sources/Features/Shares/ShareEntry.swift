@@ -1,5 +1,5 @@
+import Basics
 import HTTPAPI
-import Identifiers
 import JSON
 package import Objects
 package import StateMachine

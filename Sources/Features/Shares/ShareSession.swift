@@ -1,6 +1,5 @@
-import Encodings
+import Basics
 package import HTTPAPI
-import HTTPMessages
 import Objects
 import StateMachine
 

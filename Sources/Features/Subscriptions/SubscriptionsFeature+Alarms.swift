@@ -1,4 +1,4 @@
-package import Health
+package import Alarms
 
 extension SubscriptionsFeature: RaisesAlarms {
     package var alarms: [AlarmKind] { [.subscriptionLag, .subscriptionFailing] }

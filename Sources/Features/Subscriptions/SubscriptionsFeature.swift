@@ -5,7 +5,6 @@ package import HTTPAPI
 package import Node
 package import StateMachine
 package import Subscriptions
-import SubscriptionsCommands
 
 /// Durable subscriptions to the event stream, webhooks, and publishing.
 package struct SubscriptionsFeature: Feature {

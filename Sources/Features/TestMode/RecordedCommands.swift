@@ -1,6 +1,6 @@
 import Gateway
-import Outcomes
 import ProcessEngine
+import StateMachine
 import Synchronization
 
 /// Passes the clients' commands to a node, and remembers its deployments for as long as nothing else has changed it.

@@ -1,7 +1,7 @@
+import Basics
 import FeatureKit
 import Gateway
 package import HTTPAPI
-import HTTPMessages
 import JSON
 
 /// What Camunda Process Test calls at a server's monitoring address. Only `serve --test-mode` installs it.

@@ -1,9 +1,8 @@
 import Foundation
 package import Gateway
 package import HTTPAPI
-package import Lifecycle
-import Logs
 package import Node
+package import System
 
 /// How `serve` is to start one node of a server in test mode.
 package struct TestNodePlan: Sendable {

@@ -1,10 +1,9 @@
+import Basics
 import Gateway
 package import HTTPAPI
-import Identifiers
-import Lifecycle
-package import Logs
 import Node
 import ProcessEngine
+package import System
 
 /// The nodes of `serve --test-mode`. A purge deletes no rows: it points the ports at an empty node that was started in
 /// advance (`docs/internals/engine.md`).

@@ -1,16 +1,14 @@
-import EventReading
+import Basics
 import EventStream
+import EventsFeature
 import Gateway
-import Identifiers
 import JSON
-import Logs
 import Node
 import OutboundHTTP
-import Outcomes
 import StateMachine
 import Synchronization
+import System
 import TraceExport
-import Waiting
 
 /// Sends spans to the collector while this node leads group 1. The cursor is stored after each export, so a span may
 /// arrive twice after a failover, but is not lost.

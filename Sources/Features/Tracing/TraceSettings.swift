@@ -1,6 +1,6 @@
 import Foundation
-package import Logs
 import OutboundHTTP
+package import System
 
 /// OpenTelemetry's standard environment variables.
 package struct TraceSettings: Sendable {

@@ -1,7 +1,6 @@
 import Authentication
+import Basics
 import HTTPAPI
-import HTTPMessages
-import Identifiers
 import Objects
 import Shares
 

@@ -1,5 +1,5 @@
+import Basics
 import HTTPAPI
-import HTTPMessages
 import Objects
 import Shares
 

@@ -1,6 +1,6 @@
+import Basics
 import FeatureKit
 package import HTTPAPI
-import HTTPMessages
 import Shares
 
 /// WebDAV classes 1 and 2 (RFC 4918) over the object store (`docs/guides/objects.md`).

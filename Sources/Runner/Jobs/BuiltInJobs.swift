@@ -1,5 +1,4 @@
 import CJobs
-import DatabaseSync
 import Databases
 package import FEEL
 import Glibc

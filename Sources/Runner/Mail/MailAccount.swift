@@ -2,9 +2,8 @@ import Foundation
 import JSON
 import JobKit
 import MailTransport
-import PEM
 import ProcessKit
-import WebAccess
+import System
 
 /// A connection of the type `smtp` or `imap`, as an attempt uses it.
 struct MailAccount: Sendable {

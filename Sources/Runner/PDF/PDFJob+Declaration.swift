@@ -2,7 +2,6 @@ package import JSON
 package import JobKit
 package import JobSchema
 import ProcessKit
-import Templates
 
 extension PDFJob: BuiltInJob {
     package static let declaration = JobDeclaration(

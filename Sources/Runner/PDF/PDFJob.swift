@@ -2,7 +2,6 @@ import Glibc
 import JSON
 import JobKit
 import JobSchema
-import Templates
 
 /// `thalweg:pdf`.
 package struct PDFJob: Sendable {

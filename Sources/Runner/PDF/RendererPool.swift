@@ -1,7 +1,7 @@
 import Foundation
 import JobKit
 import Synchronization
-import Waiting
+import System
 
 /// The renderers of one runner: at most one for each processor, kept between jobs because starting one takes longer
 /// than most documents do.

@@ -4,7 +4,7 @@ import CommandLineClient
 import Glibc
 package import JSON
 package import JobKit
-package import PluginManifest
+package import JobSchema
 import ProcessKit
 
 /// A plug-in's process, and the calls that it serves (`docs/reference/plugin-protocol.md`).

@@ -1,7 +1,7 @@
 import CCurl
 import Foundation
 import JobKit
-import PEM
+import System
 
 /// Sends the requests of FTPS and WebDAV through libcurl.
 final class CurlSession: RemoteSession, @unchecked Sendable {

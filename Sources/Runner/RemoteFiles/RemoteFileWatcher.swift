@@ -1,4 +1,4 @@
-import Hashing
+import Basics
 import JSON
 package import JobKit
 import ProcessKit

@@ -1,4 +1,4 @@
-import Compression
+import Basics
 package import JobKit
 
 /// Reads a file from its beginning, and decompresses it if it is in the gzip format. It does not hold the file, so a

@@ -1,4 +1,4 @@
-import Checksum
+import Basics
 package import JSON
 package import JobKit
 import JobSchema

@@ -1,6 +1,6 @@
+import Basics
 import CommandLineClient
 import Glibc
-import Hashing
 import JSON
 import JobKit
 import ProcessKit

@@ -1,9 +1,8 @@
 import CommandLineClient
 import JSON
 import ProcessKit
-import SelfRestart
 import Synchronization
-import Waiting
+import System
 
 /// Sends this runner's heartbeats to the cluster, and learns whether an operator has paused it or restarts it.
 final class Heartbeat: Sendable {

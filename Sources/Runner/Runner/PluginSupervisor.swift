@@ -2,12 +2,12 @@ import BuiltInJobs
 import CommandLineClient
 import JSON
 import JobKit
+import JobSchema
 import PluginHost
-import PluginManifest
 import ProcessKit
 import Rows
 import Synchronization
-import Waiting
+import System
 
 /// Keeps the enabled plug-ins running on this runner, and reports their status to the cluster.
 final class PluginSupervisor: Sendable {

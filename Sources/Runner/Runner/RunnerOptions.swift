@@ -6,7 +6,7 @@ import Glibc
 import JSON
 import OutboundHTTP
 import ProcessKit
-import StorageFiles
+import System
 
 /// The options of `thalweg runner`.
 package struct RunnerOptions: ParsableArguments {

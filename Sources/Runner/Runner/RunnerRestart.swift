@@ -1,6 +1,5 @@
 import CommandLineClient
 import Glibc
-import SelfRestart
 import Synchronization
 
 /// Lets the cluster restart a standalone runner. It stops as for a signal, and then executes the installed program.

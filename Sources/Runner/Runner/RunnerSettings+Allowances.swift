@@ -2,7 +2,7 @@ import CommandLineClient
 import CommandParsing
 import Foundation
 import JobKit
-import PluginManifest
+import JobSchema
 import ProcessKit
 
 /// The options that say what jobs may do. Each value is for all tenants, or with the prefix `TENANT=` for one.

@@ -5,7 +5,7 @@ import ConnectorKit
 import JobKit
 import JobSchema
 import OutboundHTTP
-import PEM
+import System
 
 /// What a runner takes, and what it lets jobs do.
 package struct RunnerSettings: Sendable {

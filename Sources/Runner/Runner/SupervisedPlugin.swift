@@ -3,11 +3,11 @@ import CommandLineClient
 import Glibc
 import JSON
 import JobKit
+import JobSchema
 import PluginHost
-import PluginManifest
 import ProcessKit
 import Synchronization
-import Waiting
+import System
 
 /// One version of a plug-in on this runner. It is started again whenever it fails. Once it is retired it takes no more
 /// work, and ends when the work that it has is done.

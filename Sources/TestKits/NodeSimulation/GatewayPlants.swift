@@ -1,6 +1,6 @@
-import Outcomes
 import ProcessEngine
 import Simulation
+import StateMachine
 
 /// The wrong responses that injected bugs in a node's driver produce.
 struct GatewayPlants {

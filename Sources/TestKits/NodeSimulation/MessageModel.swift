@@ -1,5 +1,5 @@
+import Basics
 import ProcessEngine
-import Randomness
 
 /// A random process that waits for messages in every way. Its instances need the variables `first` and `second`, which
 /// are their correlation keys.

@@ -1,7 +1,6 @@
-import Identifiers
+import Basics
 import ProcessEngine
 import RaftLog
-import Randomness
 import ReplicaCore
 import SQLite
 import Simulation

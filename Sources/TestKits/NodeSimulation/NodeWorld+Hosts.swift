@@ -1,8 +1,7 @@
-import Identifiers
+import Basics
 import ProcessEngine
 import RaftCore
 import RaftLog
-import Randomness
 import ReplicaCore
 import SQLite
 import SimulatedDisk

@@ -1,7 +1,7 @@
+import Basics
 import ProcessEngine
 import RaftCore
 import RaftLog
-import Randomness
 import ReplicaCore
 import SQLite
 import SimulatedDisk

@@ -1,6 +1,5 @@
-import Identifiers
+import Basics
 import RaftCore
-import Randomness
 import ReplicaCore
 import Simulation
 import StateMachine

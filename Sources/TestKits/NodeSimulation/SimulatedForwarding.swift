@@ -1,10 +1,9 @@
-import Identifiers
-import Outcomes
+import Basics
 import ProcessEngine
 import RaftCore
-import Randomness
 import ReplicaCore
 import Simulation
+import StateMachine
 
 /// A request forwarded from one node to another, and its response.
 final class ForwardedCall {

@@ -1,11 +1,10 @@
 import Alarms
-import Identifiers
-import Outcomes
+import Basics
 import ProcessEngine
 import RaftCore
-import Randomness
 import ReplicaCore
 import Simulation
+import StateMachine
 import TestCatalogue
 
 /// What a client learns of a command.

@@ -1,9 +1,7 @@
 import Alarms
-import Health
-import Identifiers
+import Basics
 import ProcessEngine
 import RaftCore
-import Randomness
 import ReplicaCore
 import Simulation
 import StateStore

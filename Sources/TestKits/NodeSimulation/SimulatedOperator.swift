@@ -1,10 +1,9 @@
-import Identifiers
-import Outcomes
+import Basics
 import ProcessEngine
 import RaftCore
-import Randomness
 import ReplicaCore
 import Simulation
+import StateMachine
 import StateStore
 
 /// An operator who adds and removes nodes and replaces those whose disk is lost. It does one task at a time, and

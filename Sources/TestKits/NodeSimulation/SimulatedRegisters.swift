@@ -1,7 +1,7 @@
+import Basics
 import Linearizability
 import ProcessEngine
 import RaftCore
-import Randomness
 import ReplicaCore
 import Simulation
 

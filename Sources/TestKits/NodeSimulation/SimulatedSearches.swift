@@ -1,7 +1,6 @@
-import Identifiers
+import Basics
 import ProcessEngine
 import RaftCore
-import Randomness
 import ReplicaCore
 import Simulation
 import StateStore

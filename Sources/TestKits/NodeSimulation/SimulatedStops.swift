@@ -1,8 +1,7 @@
-import Health
-import Identifiers
+import Alarms
+import Basics
 import ProcessEngine
 import RaftCore
-import Randomness
 import ReplicaCore
 import Simulation
 import StateMachine

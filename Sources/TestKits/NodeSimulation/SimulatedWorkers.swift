@@ -1,7 +1,6 @@
-import Identifiers
+import Basics
 import ProcessEngine
 import RaftCore
-import Randomness
 
 /// Workers that take jobs and complete or fail them, some twice and some too late, and remember what they were told.
 final class SimulatedWorkers {

@@ -1,4 +1,4 @@
-import Randomness
+import Basics
 
 /// A value-type model of a disk that loses unsynced data in a power cut.
 ///

@@ -1,5 +1,5 @@
+import Basics
 import CSQLite
-import Randomness
 import Synchronization
 
 /// An in-memory disk that SQLite uses as a named VFS (`Database`'s option `vfs`). It can lose power, fill up, fail and

@@ -1,5 +1,5 @@
-package import StorageFiles
 import Synchronization
+package import System
 
 /// A folder on a simulated disk, for stores that manage their own files. Their operations are subject to the same
 /// faults and interruptions as SQLite's.

@@ -1,5 +1,5 @@
+import Basics
 import CSQLite
-import Randomness
 import Synchronization
 
 /// An SQLite VFS ("The OS backend (VFS) to SQLite") over a `SimulatedDisk`. C functions cannot capture context, so the

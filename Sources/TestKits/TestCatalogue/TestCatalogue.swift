@@ -1,9 +1,8 @@
 import Alarms
 import Authoring
+package import Basics
 import Changes
-import ClusterState
 import Connectors
-package import Identifiers
 import Identity
 import Inbox
 import Objects

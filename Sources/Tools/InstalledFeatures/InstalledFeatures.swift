@@ -27,7 +27,6 @@ import Schedules
 import SchedulesFeature
 import ServicesFeature
 import SettingsFeature
-import SetupCommands
 import SetupFeature
 import SubscriptionsFeature
 import TracingFeature

@@ -1,5 +1,5 @@
+import Basics
 import FeatureKit
-import Identifiers
 package import Node
 import Records
 import StateMachine

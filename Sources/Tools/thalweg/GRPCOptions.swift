@@ -2,8 +2,8 @@ import CommandLineClient
 import CommandParsing
 import GRPCGateway
 import HTTPAPI
-import Logs
 import Node
+import System
 
 /// The options of the gRPC gateway.
 struct GRPCOptions: ParsableArguments {

@@ -1,4 +1,4 @@
-import ClusterAdminCommands
+import ClusterAdminFeature
 import LegacyImport
 
 extension UpgradeReport {

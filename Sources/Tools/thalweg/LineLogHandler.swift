@@ -1,8 +1,8 @@
 import CommandParsing
 import Foundation
 import Glibc
-import Logs
 import Node
+import System
 
 /// Writes one line per message to standard error: time, level, text, then the metadata as `key=value`.
 struct LineLogHandler {

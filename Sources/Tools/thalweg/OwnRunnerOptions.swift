@@ -8,13 +8,12 @@ import Glibc
 import HTTPAPI
 import IdentityFeature
 import InstalledFeatures
-import Lifecycle
-import Logs
 import Node
 import PluginsFeature
 import ProcessKit
 import Runner
 import RunnersFeature
+import System
 
 /// Whether a node runs built-in jobs itself, and its key for the secrets of connections.
 struct OwnRunnerOptions: ParsableArguments {

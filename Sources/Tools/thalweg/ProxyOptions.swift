@@ -1,6 +1,6 @@
 import CommandParsing
-import Logs
 import OutboundHTTP
+import System
 
 /// Whether the node's requests follow `HTTP_PROXY`, `HTTPS_PROXY` and `NO_PROXY`.
 struct ProxyOptions: ParsableArguments {

@@ -1,5 +1,5 @@
+import CommandLineClient
 import Glibc
-import SelfRestart
 
 /// Restarts the server in the same process, without closing its port: clients wait instead of being refused, and a
 /// service manager notices nothing.

@@ -1,11 +1,9 @@
 import DrillsFeature
 import Gateway
-import Lifecycle
-import Logs
 import Node
 import SettingsFeature
 import Synchronization
-import Waiting
+import System
 
 /// Shuts the server down gracefully when its data folder has to be converted: by `cluster open`, or after a takeover.
 /// Also when the cluster's settings have changed while it was down, for a drill, and for `cluster restart`.

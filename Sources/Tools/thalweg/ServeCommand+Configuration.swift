@@ -1,6 +1,6 @@
 import AlarmsFeature
 import Authentication
-import ClusterAdminCommands
+import ClusterAdminFeature
 import CommandLineClient
 import CommandParsing
 import FeatureKit
@@ -10,13 +10,13 @@ import Glibc
 import IdentityFeature
 import InstalledFeatures
 import LakeFeature
-import Logs
 import Node
 import Runner
 import SchedulesFeature
 import SettingsFeature
 import SetupFeature
 import StateMachine
+import System
 import TracingFeature
 
 /// Checks the options' values, and turns them into the node's configuration.

@@ -1,4 +1,4 @@
-import ClusterAdminCommands
+import ClusterAdminFeature
 import CommandLineClient
 import CommandParsing
 import FileStores
@@ -7,10 +7,10 @@ import Glibc
 import InstalledFeatures
 import LakeFeature
 import LegacyImport
-import Logs
 import Node
-import SettingLayers
+import SettingsFeature
 import StateMachine
+import System
 import TestMode
 
 /// The steps from the parsed options to a running server.

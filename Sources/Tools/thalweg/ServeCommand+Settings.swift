@@ -5,12 +5,11 @@ import CommandParsing
 import FileStores
 import IdentityFeature
 import InstalledFeatures
-import Logs
 import Node
 import Runner
-import SettingLayers
 import SettingsFeature
 import StateMachine
+import System
 
 /// Fills the options that the command line leaves open from the data folder (`docs/internals/node.md`).
 extension ServeCommand: LayeredArguments {

@@ -6,12 +6,11 @@ import HTTPAPI
 import IdentityFeature
 import InstalledFeatures
 import LakeFeature
-import Lifecycle
-import Logs
 import Node
 import PluginsFeature
 import SettingsFeature
 import StateMachine
+import System
 import TestMode
 
 /// `serve --test-mode` (`docs/internals/engine.md`).

@@ -13,7 +13,7 @@ import PluginsFeature
 import ProcessesFeature
 import RunnersFeature
 import SchedulesFeature
-import SettingLayers
+import SettingsFeature
 import SubscriptionsFeature
 
 /// The options of `serve`.

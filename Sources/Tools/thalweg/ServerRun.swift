@@ -13,8 +13,6 @@ import HTTPAPI
 import IdentityFeature
 import InboxFeature
 import InstalledFeatures
-import Lifecycle
-import Logs
 import Node
 import PluginsFeature
 import ProcessesFeature
@@ -23,6 +21,7 @@ import RunnersFeature
 import SetupFeature
 import StateMachine
 import SubscriptionsFeature
+import System
 import TracingFeature
 
 /// Starts the node and the servers in front of it, and stops them in order.

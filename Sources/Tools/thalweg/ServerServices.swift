@@ -2,10 +2,9 @@ import Dispatch
 import Glibc
 import HTTPAPI
 import IdentityFeature
-import Lifecycle
-import Logs
 import Node
 import SetupFeature
+import System
 
 /// Transfers leadership to other nodes when the server shuts down.
 struct LeadershipHandover: Service {

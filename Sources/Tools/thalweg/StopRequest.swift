@@ -1,7 +1,7 @@
 import Dispatch
 import Glibc
-import Logs
 import Synchronization
+import System
 
 /// Handles SIGTERM and SIGINT from the first moment of `serve`, so that a server that is stopped while it starts still
 /// shuts down gracefully: it notifies its cluster and exits with code 0.

@@ -1,11 +1,11 @@
-import ClusterAdminCommands
+import ClusterAdminFeature
 import CommandLineClient
 import CommandParsing
 import Glibc
 import JSON
-import Logs
 import Node
-import SettingLayers
+import SettingsFeature
+import System
 
 struct UnprotectCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(

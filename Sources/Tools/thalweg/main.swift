@@ -1,14 +1,13 @@
-import BundlesCommands
-import ClusterAdminCommands
+import BundlesFeature
+import ClusterAdminFeature
 import CommandLineClient
 import CommandParsing
 import Drills
 import FeatureKit
 import InstalledFeatures
-import Logs
 import Networking
 import Node
-import SelfRestart
+import System
 
 /// The one binary: server and client.
 struct Thalweg: AsyncParsableCommand {

@@ -1,10 +1,9 @@
+import Basics
 import Foundation
-import HTTPMessages
-import Hashing
 package import JSON
-package import Logs
 import OutboundHTTP
 import Synchronization
+package import System
 
 /// Checks the tokens of an OpenID Connect provider. Its keys are fetched when they are first needed, so a provider that
 /// is down does not keep a node from starting.

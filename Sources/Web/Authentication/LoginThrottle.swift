@@ -1,4 +1,4 @@
-import Hashing
+import Basics
 
 /// Decides whether a password is cached, should be hashed, or is throttled (`docs/internals/security.md`). Accounts are
 /// never locked: all limits apply to the source address.

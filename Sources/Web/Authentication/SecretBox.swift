@@ -1,6 +1,6 @@
-import Encryption
-import Hashing
+import Basics
 import Synchronization
+import System
 
 /// Encrypts secrets that must be read back, with OpenSSL's AES-256-GCM. A ciphertext names its key, so keys can be
 /// rotated. A node has one, whose keys can change while it runs.

@@ -1,5 +1,5 @@
+import Basics
 import COpenSSL
-import Hashing
 
 /// Salted, slow hashes of secrets: scrypt (RFC 7914), by OpenSSL. A hash names its own cost, so the cost can be raised.
 package enum SecretHash {

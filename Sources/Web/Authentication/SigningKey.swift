@@ -1,4 +1,4 @@
-import Encodings
+import Basics
 import JSON
 
 /// A public key of an identity provider (RFC 7517), for one algorithm. The key decides what it is used with, never the

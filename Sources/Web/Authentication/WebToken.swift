@@ -1,4 +1,4 @@
-import Encodings
+import Basics
 package import JSON
 
 /// A JSON Web Token in its compact form (RFC 7519), parsed but not yet verified.

@@ -1,6 +1,5 @@
 package import Gateway
-package import Lifecycle
-package import Logs
+package import System
 
 package protocol APIServer: Service {
     /// For servers of other protocols, which share the logins, quotas and audit log.

@@ -1,5 +1,5 @@
+import Basics
 import CommandParsing
-import Randomness
 import Testing
 
 @Suite struct FuzzTests {

@@ -1,5 +1,5 @@
+import Basics
 import Linearizability
-import Randomness
 import Testing
 
 private typealias Register = RegisterModel<Int>

@@ -1,5 +1,5 @@
-import Logs
 import Synchronization
+import System
 import Testing
 
 @Suite struct LoggerTests {

@@ -1,5 +1,5 @@
-import Lifecycle
 import Synchronization
+import System
 import Testing
 
 @Suite struct ServiceRunnerTests {

@@ -1,5 +1,5 @@
+import Basics
 import Testing
-import TextFiles
 
 @Suite struct TextDecoderTests {
     /// The text or the failure, which must be the same however the bytes are cut into pieces.

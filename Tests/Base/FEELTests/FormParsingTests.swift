@@ -1,10 +1,10 @@
+import Basics
 import FEEL
 import Forms
 import JSON
-import Randomness
 import Testing
 
-@Suite struct ParsingTests {
+@Suite struct FormParsingTests {
     @Test func `reads id and version tag, with or without a byte order mark`() throws {
         let bytes = Array(#"{"id": "a", "versionTag": "v1", "components": [{"type": "future"}]}"#.utf8)
         for file in [bytes, [0xEF, 0xBB, 0xBF] + bytes] {

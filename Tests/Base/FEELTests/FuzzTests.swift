@@ -1,5 +1,5 @@
+import Basics
 import FEEL
-import Randomness
 import Testing
 
 struct FuzzTests {

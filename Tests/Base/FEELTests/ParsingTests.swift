@@ -1,6 +1,6 @@
+import Basics
 import DMN
 import FEEL
-import Randomness
 import Testing
 
 struct ParsingTests {

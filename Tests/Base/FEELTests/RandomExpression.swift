@@ -1,4 +1,4 @@
-import Randomness
+import Basics
 
 /// Makes random expressions that mostly make sense. The same seed gives the same expression, with its values either
 /// written out or as variables.

@@ -1,6 +1,6 @@
+import Basics
 import FEEL
 import JSON
-import Randomness
 import Testing
 
 @testable import DMN

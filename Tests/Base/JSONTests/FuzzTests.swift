@@ -1,5 +1,5 @@
+import Basics
 import JSON
-import Randomness
 import Testing
 
 struct FuzzTests {

@@ -1,5 +1,5 @@
+import Basics
 import HTTPFraming
-import HTTPMessages
 import Testing
 
 @Suite final class HTTP2SessionTests {

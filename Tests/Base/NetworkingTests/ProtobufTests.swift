@@ -32,7 +32,7 @@ import Testing
     }
 
     @Test func `whole, merged, truncated and damaged messages are read and written as Python's protobuf does`() throws {
-        let lines = Array(try Self.python("\(Self.folder)/judge.py", "1").utf8).split(separator: 10)
+        let lines = Array(try Self.python("\(Self.folder)/judge_protobuf.py", "1").utf8).split(separator: 10)
         var refused = 0
         for line in lines {
             let words = line.split(separator: 32, omittingEmptySubsequences: false)

@@ -1,5 +1,5 @@
+import Basics
 import HTTPFraming
-import HTTPMessages
 
 struct Frame: Equatable {
     enum Kind: UInt8 {

@@ -1,16 +1,16 @@
 import COpenSSL
 import Foundation
 import OutboundHTTP
-import PEM
 import ProcessKit
 import Synchronization
+import System
 import Testing
 
 /// A server on loopback that runs a script for each connection, on a thread of its own.
 final class RawServer: Sendable {
     struct Security: Sendable {
-        var certificate = Certificate.server
-        var clientAuthority: Certificate?
+        var certificate = ServerCertificate.server
+        var clientAuthority: ServerCertificate?
         var speaksHTTP2 = false
     }
 
@@ -195,9 +195,9 @@ final class RawServer: Sendable {
 }
 
 /// A self-signed certificate for `localhost`.
-struct Certificate: Sendable {
-    static let server = Certificate("server")
-    static let client = Certificate("client")
+struct ServerCertificate: Sendable {
+    static let server = ServerCertificate("server")
+    static let client = ServerCertificate("client")
 
     /// The certificate and its key.
     let text: String
@@ -235,7 +235,7 @@ extension OutboundClient {
                 readTimeout: readTimeout,
                 idleTimeout: idleTimeout,
                 connections: connections,
-                security: ClientSecurity(authorities: Certificate.server.text),
+                security: ClientSecurity(authorities: ServerCertificate.server.text),
                 proxies: proxies
             )
         )

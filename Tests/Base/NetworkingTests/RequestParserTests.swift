@@ -1,6 +1,6 @@
+import Basics
 import Foundation
 import HTTPFraming
-import HTTPMessages
 import Testing
 
 @Suite struct RequestParserTests {
@@ -49,7 +49,7 @@ import Testing
         let process = Process()
         process.executableURL = URL(filePath: "/usr/bin/env")
         process.arguments = [
-            "PATH=\(folder)/../../../.build/tools/python/bin:\(path)", "python3", "\(folder)/judge.py", "1",
+            "PATH=\(folder)/../../../.build/tools/python/bin:\(path)", "python3", "\(folder)/judge_http.py", "1",
         ]
         process.standardOutput = output
         try process.run()

@@ -1,5 +1,5 @@
+import Basics
 import Dispatch
-import HTTPMessages
 import Synchronization
 import Testing
 

@@ -1,4 +1,4 @@
-"""Makes seeded HTTP/1.1 input, and prints how h11 reads it: judge.py SEED
+"""Makes seeded HTTP/1.1 input, and prints how h11 reads it: judge_http.py SEED
 
 A line has "whole" or "damaged", the input, and each complete request that h11 found, all in hexadecimal.
 """

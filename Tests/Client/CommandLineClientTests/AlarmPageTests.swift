@@ -1,7 +1,7 @@
 import JSON
 import Testing
 
-@testable import AlarmsCommands
+@testable import AlarmsFeature
 @testable import CommandLineClient
 
 @Suite struct AlarmPageTests {

@@ -3,7 +3,7 @@ import CommandParsing
 import Foundation
 import Testing
 
-@testable import ClusterAdminCommands
+@testable import ClusterAdminFeature
 @testable import CommandLineClient
 
 @Suite struct CertificateCommandTests {

@@ -1,10 +1,10 @@
 import CommandParsing
 import JSON
-import SetupCommands
+import SetupFeature
 import Synchronization
 import Testing
 
-@testable import ClusterAdminCommands
+@testable import ClusterAdminFeature
 @testable import CommandLineClient
 
 /// What a server answers for a cluster of these members: node, role, connected, lag.

@@ -3,7 +3,7 @@ import FeatureKit
 import InstalledFeatures
 import Testing
 
-@testable import ClusterAdminCommands
+@testable import ClusterAdminFeature
 @testable import CommandLineClient
 
 private var featureCommands: [any ParsableCommand.Type] {

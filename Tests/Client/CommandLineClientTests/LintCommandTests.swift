@@ -2,7 +2,7 @@ import JSON
 import Testing
 
 @testable import CommandLineClient
-@testable import ProcessesCommands
+@testable import ProcessesFeature
 
 @Suite struct LintCommandTests {
     private let model = """

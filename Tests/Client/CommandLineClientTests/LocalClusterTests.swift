@@ -1,7 +1,7 @@
 import Foundation
 import Testing
 
-@testable import ClusterAdminCommands
+@testable import ClusterAdminFeature
 @testable import CommandLineClient
 
 @Suite struct LocalClusterTests {

@@ -3,7 +3,7 @@ import JSON
 import Testing
 
 @testable import CommandLineClient
-@testable import ProcessesCommands
+@testable import ProcessesFeature
 
 /// Changes of many instances from the command line.
 @Suite struct ManyInstancesTests {

@@ -6,7 +6,7 @@ import Synchronization
 import Testing
 
 @testable import CommandLineClient
-@testable import ObjectsCommands
+@testable import ObjectsFeature
 
 /// Objects on their way to and from nodes that fail.
 @Suite(.timeLimit(.minutes(10))) struct ObjectTransferTests {

@@ -2,7 +2,7 @@ import JSON
 import Testing
 
 @testable import CommandLineClient
-@testable import ProcessesCommands
+@testable import ProcessesFeature
 
 @Suite struct OutcomeTests {
     private let rules = OutcomeRules(backoff: .seconds(5), outputLimitBytes: 100)

@@ -1,9 +1,9 @@
 import JSON
 import Testing
 
-@testable import ClusterAdminCommands
+@testable import ClusterAdminFeature
 @testable import CommandLineClient
-@testable import ProcessesCommands
+@testable import ProcessesFeature
 
 @Suite struct ElementTreeTests {
     private func items(_ keys: [String]) throws -> [JSONValue] {

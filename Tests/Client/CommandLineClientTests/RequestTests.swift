@@ -3,7 +3,7 @@ import JSON
 import Testing
 
 @testable import CommandLineClient
-@testable import ProcessesCommands
+@testable import ProcessesFeature
 
 @Suite struct RequestTests {
     private func text(_ request: APIRequest) -> String {

@@ -1,5 +1,5 @@
+import Basics
 import HTTPFraming
-import HTTPMessages
 import JSON
 import Networking
 import Synchronization

@@ -3,7 +3,7 @@ import Synchronization
 import Testing
 
 @testable import CommandLineClient
-@testable import ProcessesCommands
+@testable import ProcessesFeature
 
 @Suite struct ServerConnectionTests {
     @Test func `503 is sent again until it is answered`() async throws {

@@ -1,7 +1,7 @@
 import Testing
 
 @testable import CommandLineClient
-@testable import ProcessesCommands
+@testable import ProcessesFeature
 
 @Suite struct TableTests {
     private static func sample() -> Table {

@@ -1,6 +1,5 @@
-import Checksum
+import Basics
 import Foundation
-import Identifiers
 import RaftCore
 import Synchronization
 import Testing

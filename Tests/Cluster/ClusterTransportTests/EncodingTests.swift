@@ -1,7 +1,6 @@
-import Identifiers
+import Basics
 import Protobuf
 import RaftCore
-import Randomness
 import Testing
 
 @testable import ClusterTransport

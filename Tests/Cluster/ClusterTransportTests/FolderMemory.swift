@@ -1,5 +1,5 @@
+import Basics
 import ClusterTransport
-import Identifiers
 import Synchronization
 
 /// Remembers the folders of nodes, or nothing at all.

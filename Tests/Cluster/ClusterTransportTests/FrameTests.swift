@@ -1,6 +1,6 @@
+import Basics
 import Protobuf
 import RaftCore
-import Randomness
 import Testing
 
 @testable import ClusterTransport

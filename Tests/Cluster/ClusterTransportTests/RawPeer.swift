@@ -1,6 +1,6 @@
+import Basics
 import Foundation
 import Glibc
-import Identifiers
 import Networking
 import Protobuf
 import RaftCore

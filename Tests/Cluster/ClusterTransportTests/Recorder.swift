@@ -1,8 +1,8 @@
+import Basics
 import ClusterTransport
-import Identifiers
-import Logs
 import RaftCore
 import Synchronization
+import System
 import Testing
 
 /// Something a transport told its node or its log.

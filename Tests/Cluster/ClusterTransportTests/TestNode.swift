@@ -1,6 +1,6 @@
-import Identifiers
-import Logs
+import Basics
 import RaftCore
+import System
 
 @testable import ClusterTransport
 

@@ -1,5 +1,5 @@
+import Basics
 import Comparison
-import Identifiers
 import Testing
 
 @testable import Node

@@ -1,9 +1,9 @@
+import Basics
 import Foundation
 import Gateway
 import Glibc
-import Identifiers
 import InstalledFeatures
-import Logs
+import System
 import Testing
 
 @testable import Node

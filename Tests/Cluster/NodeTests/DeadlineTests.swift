@@ -1,11 +1,11 @@
+import Basics
 import Foundation
-import Identifiers
-import Logs
-import Outcomes
 import ProcessEngine
 import RaftCore
 import ReplicaCore
+import StateMachine
 import Synchronization
+import System
 import Testing
 
 @testable import Node

@@ -1,11 +1,11 @@
+import Basics
 import Foundation
-import Identifiers
-import Logs
 import ProcessEngine
 import RaftCore
 import RaftLog
 import StateStore
 import Synchronization
+import System
 import TestCatalogue
 import Testing
 

@@ -1,9 +1,9 @@
+import Basics
 import Comparison
-import Identifiers
-import Outcomes
 import ProcessEngine
 import RaftCore
 import ReplicaCore
+import StateMachine
 import TestCatalogue
 import Testing
 

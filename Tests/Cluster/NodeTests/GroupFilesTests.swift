@@ -1,8 +1,8 @@
+import Basics
 import Foundation
-import Identifiers
-import Logs
 import StateStore
 import Synchronization
+import System
 import TestCatalogue
 import Testing
 

@@ -1,6 +1,6 @@
 import Foundation
+import System
 import Testing
-import Waiting
 
 @Suite struct MonotonicSemaphoreTests {
     @Test func `each permit is taken once, and who gave up waiting is in nobody's way`() {

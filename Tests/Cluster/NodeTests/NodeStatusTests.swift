@@ -1,9 +1,9 @@
+import Basics
 import Gateway
-import Identifiers
-import Logs
 import RaftCore
 import ReplicaCore
 import Synchronization
+import System
 import Testing
 
 @testable import Node

@@ -1,8 +1,8 @@
+import Basics
 import Foundation
-import Identifiers
-import Logs
 import RaftCore
 import ReplicaCore
+import System
 import Testing
 
 @testable import Node

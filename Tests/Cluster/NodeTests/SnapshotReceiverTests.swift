@@ -1,12 +1,12 @@
+import Basics
 import Foundation
-import Identifiers
-import Logs
 import ProcessEngine
 import RaftCore
 import ReplicaCore
 import SQLite
 import StateStore
 import Synchronization
+import System
 import TestCatalogue
 import Testing
 

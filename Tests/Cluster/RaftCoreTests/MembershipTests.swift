@@ -1,6 +1,5 @@
-import Identifiers
+import Basics
 import RaftCore
-import Randomness
 import Testing
 
 /// Changes of members (Raft thesis, chapter 4).

@@ -1,6 +1,5 @@
-import Identifiers
+import Basics
 import RaftCore
-import Randomness
 import Testing
 
 /// The quorum arithmetic against a naive version, on seeded random input.

@@ -1,4 +1,4 @@
-import Identifiers
+import Basics
 import RaftCore
 import Testing
 

@@ -1,4 +1,4 @@
-import Identifiers
+import Basics
 
 @testable import RaftCore
 

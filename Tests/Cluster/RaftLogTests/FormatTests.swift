@@ -1,7 +1,6 @@
-import Identifiers
 import Testing
 
-@testable import Checksum
+@testable import Basics
 @testable import RaftCore
 @testable import RaftLog
 

@@ -1,8 +1,7 @@
+import Basics
 import Foundation
-import Identifiers
 import RaftCore
 import RaftLog
-import Randomness
 import SimulatedDisk
 import Testing
 

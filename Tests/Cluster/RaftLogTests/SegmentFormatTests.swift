@@ -1,5 +1,4 @@
-import Checksum
-import Identifiers
+import Basics
 import Testing
 
 @testable import RaftCore

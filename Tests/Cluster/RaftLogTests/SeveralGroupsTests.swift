@@ -1,7 +1,6 @@
-import Identifiers
+import Basics
 import RaftCore
 import RaftLog
-import Randomness
 import SimulatedDisk
 import Testing
 

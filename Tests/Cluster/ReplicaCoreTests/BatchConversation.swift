@@ -1,8 +1,8 @@
-import Identifiers
-import Outcomes
+import Basics
 import ProcessEngine
 import RaftCore
 import ReplicaCore
+import StateMachine
 
 /// A leader of three whose messages move only when a line of a trace file says so. Requests count from 1.
 final class BatchConversation {

@@ -1,9 +1,8 @@
-import Compression
-import Identifiers
-import Outcomes
+import Basics
 import RaftCore
 import Records
 import ReplicaCore
+import StateMachine
 import StateStore
 import TestCatalogue
 import Testing

@@ -1,6 +1,5 @@
 import BackupCore
-import Identifiers
-import Randomness
+import Basics
 import Testing
 
 @Suite struct ConsistentCutTests {

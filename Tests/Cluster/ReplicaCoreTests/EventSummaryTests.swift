@@ -1,4 +1,4 @@
-import Identifiers
+import Basics
 import PlainState
 import Records
 import StateMachine

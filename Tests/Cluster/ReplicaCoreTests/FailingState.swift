@@ -1,7 +1,7 @@
-import Identifiers
-import Outcomes
+import Basics
 import ProcessEngine
 import Records
+import StateMachine
 import StateStore
 
 /// A state that runs out of space when it is told to.

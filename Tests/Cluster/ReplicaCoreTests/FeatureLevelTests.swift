@@ -1,6 +1,4 @@
-import ClusterState
-import Identifiers
-import Outcomes
+import Basics
 import ProcessEngine
 import RaftCore
 import Records

@@ -1,6 +1,5 @@
-public import Identifiers
+public import Basics
 import RaftCore
-import Randomness
 import ReplicaCore
 import StateMachine
 import Testing

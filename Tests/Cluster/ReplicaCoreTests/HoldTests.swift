@@ -1,5 +1,5 @@
 import BackupCore
-import Identifiers
+import Basics
 import Testing
 
 @Suite struct HoldTests {

@@ -1,8 +1,8 @@
-import Identifiers
-import Outcomes
+import Basics
 import ProcessEngine
 import RaftCore
 import ReplicaCore
+import StateMachine
 import Testing
 
 /// One group has no leader, and the others go on.

@@ -1,7 +1,7 @@
-import Identifiers
-import Outcomes
+import Basics
 import ProcessEngine
 import ReplicaCore
+import StateMachine
 import Testing
 
 @Suite struct LongPollTests {

@@ -1,8 +1,8 @@
-import Identifiers
-import Outcomes
+import Basics
 import ProcessEngine
 import RaftCore
 import Records
+import StateMachine
 import StateStore
 import Testing
 

@@ -1,5 +1,4 @@
-import Identifiers
-import Randomness
+import Basics
 import ReplicaCore
 import Testing
 

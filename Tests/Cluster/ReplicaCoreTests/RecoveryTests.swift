@@ -1,7 +1,7 @@
-import Identifiers
-import Outcomes
+import Basics
 import RaftCore
 import ReplicaCore
+import StateMachine
 import StateStore
 import TestCatalogue
 import Testing

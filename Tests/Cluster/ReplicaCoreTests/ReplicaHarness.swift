@@ -1,11 +1,10 @@
 import BPMNModel
 import BPMNParsing
-import ClusterState
-import Identifiers
-import Outcomes
+import Basics
 import RaftCore
 import ReplicaCore
 import SQLite
+import StateMachine
 import TestCatalogue
 import Testing
 

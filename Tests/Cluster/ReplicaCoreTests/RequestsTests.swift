@@ -1,8 +1,8 @@
-import Identifiers
-import Outcomes
+import Basics
 import ProcessEngine
 import RaftCore
 import ReplicaCore
+import StateMachine
 import Testing
 
 /// Conversations about requests: between callers, the replica of their node, and other nodes.

@@ -1,7 +1,7 @@
-import Identifiers
-import Outcomes
+import Basics
 import ProcessEngine
 import RaftCore
+import StateMachine
 import StateStore
 import Testing
 import Tiers

@@ -1,9 +1,9 @@
-import Identifiers
-import Outcomes
+import Basics
 import ProcessEngine
 import RaftCore
 import Records
 import SQLite
+import StateMachine
 import TestCatalogue
 import Testing
 

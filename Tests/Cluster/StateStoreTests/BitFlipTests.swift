@@ -1,7 +1,6 @@
+import Basics
 import Foundation
-import Identifiers
 import ProcessEngine
-import Randomness
 import SQLite
 import StateStore
 import TestCatalogue

@@ -1,6 +1,6 @@
+import Basics
 import Comparison
 import Foundation
-import Identifiers
 import ProcessEngine
 import SQLite
 import TestCatalogue

@@ -1,6 +1,5 @@
+import Basics
 import Foundation
-import Identifiers
-import Randomness
 import Records
 import SQLite
 import TestCatalogue

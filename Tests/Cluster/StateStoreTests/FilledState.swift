@@ -1,12 +1,12 @@
 import Alarms
-import ClusterState
+import Basics
 import Connectors
-import Identifiers
 import Identity
 import Objects
 import Plugins
 import Records
 import Schedules
+import StateMachine
 import Subscriptions
 
 @testable import Authoring

@@ -1,5 +1,5 @@
+import Basics
 import Foundation
-import Identifiers
 import ProcessEngine
 import SQLite
 import StateStore

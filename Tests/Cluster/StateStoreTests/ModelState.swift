@@ -1,4 +1,4 @@
-import Identifiers
+import Basics
 import ProcessEngine
 
 /// What a state means, in dictionaries: as plain as it can be, to compare with. Savepoints and rollbacks are copies.

@@ -1,5 +1,4 @@
-import Identifiers
-import Randomness
+import Basics
 import TestCatalogue
 import Testing
 import Tiers

@@ -1,4 +1,4 @@
-import Randomness
+import Basics
 
 extension SplitMix64 {
     /// One of `values`, of which there is at least one.

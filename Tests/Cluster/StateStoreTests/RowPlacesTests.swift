@@ -1,5 +1,5 @@
+import Basics
 import ProcessEngine
-import Randomness
 import Records
 import Testing
 

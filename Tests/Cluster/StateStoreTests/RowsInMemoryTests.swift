@@ -1,7 +1,6 @@
+import Basics
 import Dispatch
-import Identifiers
 import PlainState
-import Randomness
 import Records
 import SQLite
 import SimulatedDisk

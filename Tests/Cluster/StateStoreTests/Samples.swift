@@ -1,6 +1,6 @@
 import BPMNModel
+import Basics
 import Foundation
-import Identifiers
 import SQLite
 import StateStore
 import TestCatalogue

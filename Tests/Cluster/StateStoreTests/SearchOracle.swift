@@ -1,6 +1,6 @@
+import Basics
 import JSON
 import ProcessEngine
-import Randomness
 import Records
 
 /// Evaluates searches the plain way: over all rows in memory.

@@ -1,6 +1,6 @@
+import Basics
 import Foundation
 import ProcessEngine
-import Randomness
 import SQLite
 import StateStore
 import TestCatalogue

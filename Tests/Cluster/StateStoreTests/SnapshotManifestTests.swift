@@ -1,6 +1,5 @@
-import Identifiers
+import Basics
 import ProcessEngine
-import Randomness
 import SQLite
 import Testing
 

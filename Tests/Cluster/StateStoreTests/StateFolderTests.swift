@@ -1,5 +1,5 @@
+import Basics
 import Foundation
-import Identifiers
 import Synchronization
 import TestCatalogue
 import Testing

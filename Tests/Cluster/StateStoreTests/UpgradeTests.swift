@@ -1,10 +1,10 @@
-import ClusterState
+import Basics
 import Foundation
-import Identifiers
 import ProcessEngine
 import Records
 import SQLite
 import SimulatedDisk
+import StateMachine
 import Synchronization
 import TestCatalogue
 import Testing

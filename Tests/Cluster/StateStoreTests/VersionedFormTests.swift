@@ -1,7 +1,7 @@
-import ClusterState
-import Identifiers
+import Basics
 import ProcessEngine
 import Records
+import StateMachine
 import StateStore
 import TestCatalogue
 import Testing

@@ -1,4 +1,4 @@
-import Health
+import Alarms
 import Testing
 
 @Suite struct AlarmPatternTests {

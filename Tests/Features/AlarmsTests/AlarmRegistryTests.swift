@@ -1,6 +1,5 @@
 import Alarms
-import Health
-import Identifiers
+import Basics
 import PlainState
 import Records
 import StateMachine

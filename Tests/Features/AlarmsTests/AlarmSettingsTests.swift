@@ -1,9 +1,9 @@
+import Alarms
 import Foundation
-import Health
 import OutboundHTTP
 import Testing
 
-@testable import Channels
+@testable import AlarmsFeature
 
 @Suite struct AlarmSettingsTests {
     @Test func `the example has a channel of every type`() throws {

@@ -1,7 +1,6 @@
 import Alarms
+import Basics
 import DrillsFeature
-import Health
-import Identifiers
 import LakeFeature
 import SettingsFeature
 import Testing

@@ -1,8 +1,6 @@
 import Alarms
+import Basics
 import Foundation
-import Health
-import Identifiers
-import Randomness
 import Testing
 
 @Suite struct FailureDetectionTests {

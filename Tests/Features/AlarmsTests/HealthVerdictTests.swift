@@ -1,5 +1,5 @@
-import Health
-import Identifiers
+import Alarms
+import Basics
 import Records
 import Testing
 

@@ -1,11 +1,9 @@
 import Alarms
 import AlarmsFeature
 import BackupCore
-import Health
-import Identifiers
+import Basics
 import InstalledFeatures
 import Node
-import Randomness
 
 let installedKinds = Installation.installed.alarmKinds
 

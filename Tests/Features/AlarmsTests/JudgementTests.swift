@@ -1,6 +1,6 @@
+import Alarms
+import Basics
 import Gateway
-import Health
-import Identifiers
 import Testing
 
 @Suite struct JudgementTests {

@@ -1,8 +1,6 @@
 import Alarms
 import BackupCore
-import Health
-import Identifiers
-import Randomness
+import Basics
 import Testing
 
 /// The last thing that a channel has heard of an alarm is true.

@@ -3,7 +3,7 @@ import MailTransport
 import OutboundHTTP
 import Testing
 
-@testable import Channels
+@testable import AlarmsFeature
 
 @Suite struct MailTests {
     /// Sends a mail to a server that rejects addresses with "gone", and returns whom the mail reached.

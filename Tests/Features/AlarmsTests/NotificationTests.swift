@@ -1,7 +1,5 @@
 import Alarms
-import Health
-import Identifiers
-import Randomness
+import Basics
 import Testing
 
 @Suite struct NotificationTests {

@@ -2,7 +2,7 @@ import FEELChecking
 import Foundation
 import Testing
 
-@testable import ProcessesCommands
+@testable import ProcessesFeature
 
 /// The checker in each kind of file. Its rules for single expressions are tested in *FEELCheckingTests*.
 struct FileReviewTests {

@@ -10,9 +10,8 @@ import ProcessEngine
 import Testing
 import Tiers
 
-@testable import ProcessesCommands
-@testable import ProjectTesting
-@testable import ProjectsCommands
+@testable import ProcessesFeature
+@testable import ProjectsFeature
 
 /// Makes mistakes in the example projects. Each must be refused, be warned of, fail visibly, or change nothing. What a
 /// project's tests expect does not count as noticing it, because most projects have no tests.

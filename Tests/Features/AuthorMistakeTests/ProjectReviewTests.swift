@@ -4,7 +4,7 @@ import JSON
 import ProcessEngine
 import Testing
 
-@testable import ProcessesCommands
+@testable import ProcessesFeature
 
 /// The checker with what a project's other files declare, and in connectors.
 struct ProjectReviewTests {

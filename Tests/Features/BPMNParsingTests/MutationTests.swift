@@ -1,5 +1,5 @@
 import BPMNParsing
-import Randomness
+import Basics
 import Testing
 
 @Suite struct MutationTests {

@@ -1,4 +1,4 @@
-import GRPCMessages
+import GRPCGateway
 import Protobuf
 import Testing
 

@@ -1,6 +1,5 @@
-import Identifiers
+import Basics
 import PlainState
-import Randomness
 import Records
 import StateMachine
 import Testing

@@ -1,15 +1,14 @@
+import Basics
 import ClusterCertificates
 import Foundation
 import Gateway
-import Identifiers
 import InstalledFeatures
 import InstanceRecords
 import JSON
-import Logs
-import Outcomes
 import ProcessEngine
 import ProcessKit
 import StateMachine
+import System
 import Testing
 
 @testable import Node

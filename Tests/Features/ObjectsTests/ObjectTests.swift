@@ -1,7 +1,6 @@
-import Identifiers
+import Basics
 import JSON
 import PlainState
-import Randomness
 import Records
 import StateMachine
 import Testing

@@ -1,7 +1,6 @@
 import Alarms
 import BPMNModel
-import ClusterState
-import Identifiers
+import Basics
 import Identity
 import Records
 import StateMachine

@@ -1,7 +1,6 @@
 import Alarms
 import BPMNModel
-import ClusterState
-import Identifiers
+import Basics
 import StateMachine
 
 @testable import ProcessEngine

@@ -1,6 +1,6 @@
+import Basics
 import BuiltInJobs
 import Bundles
-import Identifiers
 import ProcessEngine
 import StateStore
 import Testing

@@ -1,13 +1,13 @@
 import BPMNModel
 import BPMNParsing
-import ClusterState
+import Basics
 import FEEL
 import Foundation
-import Identifiers
 import JSON
 import ProcessEngine
 import Records
 import SQLite
+import StateMachine
 import StateStore
 import TestCatalogue
 import Testing

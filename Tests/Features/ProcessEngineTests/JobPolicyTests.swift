@@ -1,4 +1,4 @@
-import Identifiers
+import Basics
 import ProcessEngine
 import StateStore
 import Testing

@@ -1,5 +1,4 @@
-import Identifiers
-import Randomness
+import Basics
 import StateMachine
 import Testing
 

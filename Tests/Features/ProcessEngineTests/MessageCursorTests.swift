@@ -1,4 +1,4 @@
-import Randomness
+import Basics
 import Records
 import StateStore
 import Testing

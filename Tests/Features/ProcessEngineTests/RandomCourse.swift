@@ -1,5 +1,5 @@
+import Basics
 import ProcessEngine
-import Randomness
 
 /// One random model, and what happens to its instances: all of it follows from a seed, and any part may be left out.
 struct RandomCourse {

@@ -1,4 +1,4 @@
-import Randomness
+import Basics
 
 /// What the blocks of random models are.
 extension RandomModel {

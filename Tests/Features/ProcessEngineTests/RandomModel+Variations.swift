@@ -1,5 +1,5 @@
+import Basics
 import ProcessEngine
-import Randomness
 
 /// Regions, service nodes, webhooks, types and exclusions, and other versions of a model that has them.
 extension RandomModel {

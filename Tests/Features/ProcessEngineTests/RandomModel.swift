@@ -1,5 +1,5 @@
+import Basics
 import ProcessEngine
-import Randomness
 
 /// Makes models of nested blocks, each with one way in and one way out, so that every instance can end.
 ///

@@ -1,8 +1,8 @@
 import BPMNModel
 import BPMNParsing
+import Basics
 import Changes
 import ProcessEngine
-import Randomness
 import Records
 import StateMachine
 import StateStore

@@ -1,6 +1,6 @@
 import BPMNModel
+import Basics
 import ProcessEngine
-import Randomness
 import StateMachine
 import StateStore
 

@@ -1,6 +1,6 @@
 import BPMNModel
 import BPMNParsing
-import Identifiers
+import Basics
 import ProcessEngine
 import Records
 import StateStore

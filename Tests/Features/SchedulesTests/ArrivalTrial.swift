@@ -1,9 +1,7 @@
-import Hashing
-import Identifiers
+import Basics
 import JSON
 import Objects
 import ProcessEngine
-import Randomness
 import Records
 import StateMachine
 import StateStore

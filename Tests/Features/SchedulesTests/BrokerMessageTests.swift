@@ -1,6 +1,4 @@
-import Encodings
-import Hashing
-import Identifiers
+import Basics
 import JSON
 import Records
 import StateMachine

@@ -1,4 +1,4 @@
-import Identifiers
+import Basics
 import Records
 import StateMachine
 import Testing

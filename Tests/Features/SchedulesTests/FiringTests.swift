@@ -1,5 +1,4 @@
-import Identifiers
-import Randomness
+import Basics
 import Records
 import StateMachine
 import Synchronization

@@ -1,7 +1,6 @@
-import ClusterState
+import Basics
 import FEEL
 import Foundation
-import Identifiers
 import JSON
 import Objects
 import PlainState

@@ -1,6 +1,5 @@
-import Identifiers
+import Basics
 import JSON
-import Randomness
 import Records
 import Runners
 import StateMachine

@@ -1,4 +1,4 @@
-import SettingLayers
+import SettingsFeature
 import Testing
 
 struct InheritanceTests {

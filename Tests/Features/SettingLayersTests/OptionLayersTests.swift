@@ -1,6 +1,6 @@
 import CommandParsing
 import FeatureKit
-import SettingLayers
+import SettingsFeature
 import Testing
 
 private struct Server: LayeredArguments, ParsableCommand {

@@ -5,7 +5,6 @@ import Testing
 
 @testable import BuiltInJobs
 @testable import JobKit
-@testable import WebAccess
 
 /// Against `shop.py`.
 @Suite(.timeLimit(.minutes(10))) struct HTTPJobTests {

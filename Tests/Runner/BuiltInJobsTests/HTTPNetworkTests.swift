@@ -6,7 +6,6 @@ import Testing
 
 @testable import BuiltInJobs
 @testable import JobKit
-@testable import WebAccess
 
 /// Proxies and certificates of HTTP jobs.
 @Suite(.timeLimit(.minutes(10))) struct HTTPNetworkTests {

@@ -1,7 +1,7 @@
+import Basics
 import Databases
 import JSON
 import JobKit
-import Randomness
 import Testing
 
 @testable import Rows

@@ -1,5 +1,5 @@
+import Basics
 import JobKit
-import Randomness
 import Testing
 
 @Suite struct ObjectPathTests {

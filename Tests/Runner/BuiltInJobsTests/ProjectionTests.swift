@@ -1,7 +1,7 @@
+import Basics
 import JSON
 import JobKit
 import JobSchema
-import Randomness
 import Testing
 
 /// A `map` whose cells are copied gives the same as one that FEEL evaluates whole.

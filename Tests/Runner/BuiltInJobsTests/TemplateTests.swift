@@ -1,7 +1,6 @@
 import FEEL
 import JSON
 import JobKit
-import Templates
 import Testing
 
 @Suite struct TemplateTests {

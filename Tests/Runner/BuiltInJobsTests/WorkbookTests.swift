@@ -1,7 +1,7 @@
+import Basics
 import JSON
 import JobKit
 import ProcessKit
-import Randomness
 import Testing
 
 @testable import Rows

@@ -1,6 +1,6 @@
 import Foundation
 import SimulatedDisk
-import StorageFiles
+import System
 import Testing
 
 /// Folders of the system and of a simulated disk do the same.

@@ -1,5 +1,5 @@
+import Basics
 import DrillsModel
-import Randomness
 import Testing
 
 @Suite struct RestartPlanTests {

@@ -1,6 +1,6 @@
+import Basics
 import FeatureKit
 import Foundation
-import HTTPMessages
 import InstalledFeatures
 import StateMachine
 import Testing

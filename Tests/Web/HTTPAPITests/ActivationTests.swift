@@ -1,5 +1,5 @@
+import Basics
 import Gateway
-import Identifiers
 import JSON
 import ProcessEngine
 import Testing

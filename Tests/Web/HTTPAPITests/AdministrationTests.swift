@@ -1,8 +1,8 @@
+import Basics
 import Gateway
-import Identifiers
 import JSON
-import Outcomes
 import ProcessEngine
+import StateMachine
 import Testing
 
 @testable import Comparison

@@ -1,6 +1,5 @@
-import HTTPMessages
+import Basics
 import ProcessEngine
-import Randomness
 import Testing
 
 @testable import HTTPAPI

@@ -1,7 +1,7 @@
 import Gateway
 import JSON
-import Outcomes
 import ProcessEngine
+import StateMachine
 import Testing
 
 @testable import HTTPAPI

@@ -1,6 +1,6 @@
+import Basics
 import JSON
 import ProcessEngine
-import Randomness
 import Testing
 
 @testable import HTTPAPI

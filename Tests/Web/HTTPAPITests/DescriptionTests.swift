@@ -1,4 +1,4 @@
-import HTTPMessages
+import Basics
 import JSON
 import Testing
 

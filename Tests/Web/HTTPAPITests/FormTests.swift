@@ -1,7 +1,5 @@
-import Encodings
-import HTTPMessages
+import Basics
 import ProcessEngine
-import Randomness
 import Testing
 
 @testable import HTTPAPI

@@ -1,5 +1,5 @@
-import Outcomes
 import ProcessEngine
+import StateMachine
 import Synchronization
 import Testing
 

@@ -1,7 +1,7 @@
+import Basics
 import Gateway
-import Identifiers
-import Outcomes
 import ProcessEngine
+import StateMachine
 import Testing
 
 @testable import HTTPAPI

@@ -1,5 +1,5 @@
+import Basics
 import Foundation
-import HTTPMessages
 import Testing
 
 @testable import HTTPAPI

@@ -1,4 +1,4 @@
-import HTTPMessages
+import Basics
 import Testing
 
 @testable import HTTPAPI

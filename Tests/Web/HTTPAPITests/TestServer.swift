@@ -1,8 +1,7 @@
 import FeatureKit
 import InstalledFeatures
 import JSON
-import Lifecycle
-import Logs
+import System
 import Testing
 
 @testable import HTTPAPI

@@ -1,8 +1,8 @@
 import Authentication
-import Identifiers
+import Basics
 import Identity
 import IdentityFeature
-import Logs
+import System
 import Testing
 
 /// A node that has a quorum, but is too far behind to confirm its copy of the users.

@@ -1,7 +1,7 @@
+import Basics
 import Foundation
 import JSON
 import ProcessKit
-import Randomness
 import Synchronization
 
 /// Tells the clients of the crash test where the server is now, and when to stop.

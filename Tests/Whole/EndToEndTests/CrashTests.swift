@@ -1,6 +1,6 @@
+import Basics
 import Foundation
 import ProcessKit
-import Randomness
 import Synchronization
 import Testing
 import Tiers

@@ -1,9 +1,9 @@
+import Basics
 import Foundation
 import InstalledFeatures
 import JSON
 import Node
 import ProcessKit
-import Randomness
 import SQLite
 import Testing
 import Tiers

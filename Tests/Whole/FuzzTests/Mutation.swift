@@ -1,4 +1,4 @@
-import Randomness
+import Basics
 
 /// Changes inputs a little, for the short run among the tests. The long runs of `scripts/fuzz` are guided by coverage.
 struct Mutation {

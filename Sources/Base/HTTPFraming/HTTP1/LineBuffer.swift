@@ -1,4 +1,4 @@
-import HTTPMessages
+import Basics
 
 /// Input that has not been parsed yet. It holds no memory while it is empty.
 struct LineBuffer {

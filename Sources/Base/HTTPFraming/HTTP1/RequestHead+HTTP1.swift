@@ -1,4 +1,4 @@
-package import HTTPMessages
+package import Basics
 
 extension RequestHead {
     /// RFC 9112, section 3.

@@ -1,4 +1,4 @@
-package import HTTPMessages
+package import Basics
 
 /// Why a request cannot be read. Nothing that follows it on the connection can be trusted.
 package enum MalformedRequest: Int, Error {

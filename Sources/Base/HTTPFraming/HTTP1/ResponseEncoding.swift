@@ -1,4 +1,4 @@
-package import HTTPMessages
+package import Basics
 
 /// The bytes of HTTP/1 responses.
 package enum ResponseEncoding {

@@ -1,5 +1,5 @@
+package import Basics
 import CNghttp2
-package import HTTPMessages
 
 package protocol HTTP2SessionDelegate: AnyObject {
     /// The head of a request has arrived. Set the stream's delegate, or reset it.

@@ -1,4 +1,4 @@
-package import HTTPMessages
+package import Basics
 
 /// Receives the rest of a request, after its head.
 package protocol HTTP2StreamDelegate: AnyObject {

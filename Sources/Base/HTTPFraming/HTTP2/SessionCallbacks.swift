@@ -1,5 +1,5 @@
+import Basics
 import CNghttp2
-import HTTPMessages
 
 /// What libnghttp2 calls while it reads and writes frames.
 enum SessionCallbacks {

@@ -1,5 +1,5 @@
 import COpenSSL
-import PEM
+import System
 
 /// The certificate with which clients are served: TLS 1.2 or 1.3, with forward secrecy and authenticated encryption
 /// only (RFC 9325, section 4.2). Sessions can be resumed for as long as the context is in use.

@@ -1,4 +1,4 @@
-package import PEM
+package import System
 
 /// Whom a client trusts, and how it proves who it is. Requests share a connection only if all of this is equal.
 package struct ClientSecurity: Hashable, Sendable {

@@ -1,7 +1,7 @@
+import Basics
 import CCurl
-import HTTPMessages
 import Synchronization
-import Waiting
+import System
 
 /// Sends HTTP requests, directly or through a proxy, over connections that no other client uses.
 ///

@@ -1,6 +1,6 @@
 import CCurl
 import Glibc
-package import PEM
+package import System
 
 /// Why a request has no response, or only a part of one.
 package struct OutboundFailure: Error, Equatable, CustomStringConvertible {

@@ -1,4 +1,4 @@
-package import HTTPMessages
+package import Basics
 
 /// A request for an `OutboundClient`.
 package struct OutboundRequest: Sendable {

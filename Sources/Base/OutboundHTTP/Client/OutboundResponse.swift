@@ -1,4 +1,4 @@
-package import HTTPMessages
+package import Basics
 
 /// A response whose body may still be arriving.
 package struct OutboundResponse: Sendable {

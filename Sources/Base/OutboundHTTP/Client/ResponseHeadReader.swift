@@ -1,4 +1,4 @@
-import HTTPMessages
+import Basics
 
 /// Finds the final head among the lines that libcurl reports, which include interim responses and trailers. It refuses
 /// heads whose body has no certain length, because libcurl would guess one.

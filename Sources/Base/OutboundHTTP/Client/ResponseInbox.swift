@@ -1,4 +1,4 @@
-import HTTPMessages
+import Basics
 import Synchronization
 
 /// Hands a response from the loop's thread to its one reader, and bounds what waits there.

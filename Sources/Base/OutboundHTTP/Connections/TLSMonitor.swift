@@ -1,5 +1,5 @@
 import COpenSSL
-import PEM
+import System
 
 /// Sets up a connection's TLS, and learns from OpenSSL what libcurl does not report: whom the server's certificate
 /// names, why it was refused, and how the server has ended the connection.

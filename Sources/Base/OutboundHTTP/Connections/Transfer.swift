@@ -1,5 +1,5 @@
+import Basics
 import CCurl
-import HTTPMessages
 import Networking
 
 /// One request, from its wait for a connection to the end of its response.

@@ -1,6 +1,6 @@
 package import Foundation
 import Synchronization
-import Waiting
+import System
 
 /// Access to a path that may be on a network share, where any call can wait for ever.
 package enum Share {

@@ -1,6 +1,6 @@
 import COpenSSL
 import Glibc
-import PEM
+import System
 
 /// The client side of TLS on a connected, non-blocking socket. It writes without `MSG_NOSIGNAL`, so the process must
 /// ignore SIGPIPE.

@@ -1,4 +1,4 @@
-package import Glibc
+import Glibc
 
 /// A file's new content, which takes its place whole or not at all, also across a power cut. It is written to a draft,
 /// which is removed unless it is committed or kept.

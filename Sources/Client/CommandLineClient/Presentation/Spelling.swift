@@ -1,5 +1,5 @@
+import Basics
 import CommandParsing
-import Suggestions
 
 /// Guesses what a mistyped word was meant to be.
 package enum Spelling {

@@ -1,4 +1,4 @@
-import Encodings
+import Basics
 
 /// A `multipart/form-data` body (RFC 7578) of files.
 package struct MultipartForm: Equatable, Sendable {

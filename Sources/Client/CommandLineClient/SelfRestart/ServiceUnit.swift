@@ -1,5 +1,5 @@
+import Basics
 import Glibc
-import Hashing
 import ProcessKit
 
 /// A systemd service. Only systemd applies its files, so a restart in place does not.

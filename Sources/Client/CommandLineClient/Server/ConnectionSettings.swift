@@ -1,4 +1,4 @@
-import Encodings
+import Basics
 
 /// What is needed to talk to a server.
 package struct ConnectionSettings: Equatable, Sendable {

@@ -1,5 +1,5 @@
+import Basics
 import Glibc
-import HTTPMessages
 package import JSON
 import OutboundHTTP
 import ProcessKit

@@ -1,7 +1,7 @@
-import HTTPMessages
+import Basics
 package import JSON
 import OutboundHTTP
-import PEM
+import System
 
 /// Sends requests to a server and classifies the responses.
 package struct ServerConnection: Sendable {

@@ -1,5 +1,5 @@
 import OutboundHTTP
-import PEM
+import System
 
 /// Why no response arrived, and whether the request was definitely not executed.
 enum TransportProblem: Error, Equatable {

@@ -1,5 +1,4 @@
-package import CommandLineClient
-import TextFiles
+import Basics
 
 extension FileContents {
     /// A model, bundle or other file that can be deployed, in the encoding in which the server stores it.

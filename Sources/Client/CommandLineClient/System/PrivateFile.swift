@@ -1,6 +1,6 @@
 import JSON
 import ProcessKit
-import StorageFiles
+import System
 
 /// A file that only its user can read.
 enum PrivateFile {

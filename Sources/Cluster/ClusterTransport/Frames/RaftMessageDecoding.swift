@@ -1,4 +1,4 @@
-import Identifiers
+import Basics
 import RaftCore
 
 /// A well-formed frame with a message that this release does not know. The connection is kept, since a newer peer may

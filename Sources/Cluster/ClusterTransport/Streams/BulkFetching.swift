@@ -1,6 +1,5 @@
-import Checksum
+import Basics
 import Dispatch
-import Identifiers
 import RaftCore
 
 /// A verified piece of a downloaded file.

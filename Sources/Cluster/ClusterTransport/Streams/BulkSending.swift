@@ -1,7 +1,6 @@
-import Checksum
+import Basics
 import Dispatch
 import Glibc
-import Identifiers
 import RaftCore
 
 /// An upload to a peer. Its state belongs to the loop's thread; the file is read on a separate queue.

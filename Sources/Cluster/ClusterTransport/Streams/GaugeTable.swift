@@ -1,4 +1,4 @@
-import Identifiers
+import Basics
 import Synchronization
 
 /// Finds the gauge of a peer's consensus stream from any thread.

@@ -1,4 +1,4 @@
-import Identifiers
+import Basics
 
 /// A node's identity, as stated by its hello and its certificate.
 struct Identity: Hashable, Sendable {

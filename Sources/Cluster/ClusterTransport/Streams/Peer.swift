@@ -1,6 +1,6 @@
-import Identifiers
-import Logs
+import Basics
 import RaftCore
+import System
 
 /// Another node, as seen by this one. Used only on the loop's thread.
 final class Peer {

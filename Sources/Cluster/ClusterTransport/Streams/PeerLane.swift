@@ -1,6 +1,6 @@
-import Logs
 import Networking
 import RaftCore
+import System
 
 /// One stream to a peer: the connection that this node dials, and the one that the peer dials. Both sides dial, so each
 /// notices at once when the other's process exits. Used only on the loop's thread.

@@ -1,6 +1,6 @@
-import Identifiers
-import Logs
+import Basics
 import RaftCore
+import System
 
 /// Decides between two processes with one identity. The one that is already connected wins, unless it no longer
 /// responds. Its state belongs to the loop's thread.

@@ -1,4 +1,4 @@
-import Identifiers
+import Basics
 import Networking
 
 /// A node's own certificate and key and the CA it trusts, as read from its folder at one time.

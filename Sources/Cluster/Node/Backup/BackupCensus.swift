@@ -1,9 +1,9 @@
 import BackupCore
+import Basics
 import Gateway
-import Identifiers
-import Logs
 import RaftCore
 import Synchronization
+import System
 
 /// Compares the backups at a node's location with the cluster's log, and knows those of other histories.
 final class BackupCensus: Sendable {

@@ -1,5 +1,5 @@
 import BackupCore
-import Identifiers
+import Basics
 import RaftCore
 import StateMachine
 import StateStore

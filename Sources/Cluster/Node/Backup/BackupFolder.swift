@@ -1,6 +1,6 @@
 import BackupCore
+import Basics
 import ClusterCertificates
-import Identifiers
 import StateMachine
 
 /// A complete backup, in a folder or a bucket. All calls block.

@@ -1,6 +1,6 @@
 import BackupCore
+import Basics
 import Glibc
-import Identifiers
 import JSON
 import ProcessKit
 import RaftCore

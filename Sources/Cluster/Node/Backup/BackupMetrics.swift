@@ -1,5 +1,5 @@
+import Basics
 import Gateway
-import Identifiers
 
 extension BackupStatus {
     func metricsText(now: WallTime) -> String {

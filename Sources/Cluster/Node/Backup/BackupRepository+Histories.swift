@@ -1,6 +1,6 @@
 import BackupCore
+import Basics
 import Foundation
-import Identifiers
 import JSON
 
 /// Telling apart the histories that reverts and takeovers leave at one location (`docs/internals/backups.md`).

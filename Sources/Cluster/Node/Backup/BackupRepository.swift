@@ -1,7 +1,7 @@
 import BackupCore
+import Basics
 import FileStores
 import Glibc
-import Identifiers
 
 /// Which unencrypted backups may be restored by somebody who has keys. Whoever can write to the storage could have made
 /// them.

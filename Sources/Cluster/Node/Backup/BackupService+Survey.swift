@@ -1,10 +1,10 @@
 import BackupCore
+import Basics
 import FileStores
 import Foundation
 import Gateway
-import Identifiers
-import Logs
 import Synchronization
+import System
 
 /// What is at the location: this node's backups, those of other histories, or nothing although there should be.
 extension BackupService {

@@ -1,14 +1,13 @@
 import BackupCore
+import Basics
 import FileStores
 import Foundation
 import Gateway
-import Identifiers
-import Logs
 import ReplicaCore
 import StateMachine
 import StateStore
 import Synchronization
-import Waiting
+import System
 
 /// Takes a node's backups, archives the log between them and deletes those that have expired.
 final class BackupService: Sendable {

@@ -1,12 +1,11 @@
+import Basics
 import FileStores
 import Foundation
 import Gateway
-import Identifiers
 import JSON
-import Logs
 import ProcessKit
 import Synchronization
-import Waiting
+import System
 
 /// How a node proves that its backups can be restored.
 package struct VerificationSettings: Sendable {

@@ -1,8 +1,8 @@
 import BackupCore
+import Basics
 import Foundation
-import Identifiers
 import StateStore
-import Waiting
+import System
 
 /// Takes one backup of a running cluster (`docs/internals/backups.md`).
 ///

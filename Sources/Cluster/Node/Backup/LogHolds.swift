@@ -1,4 +1,4 @@
-import Identifiers
+import Basics
 import Synchronization
 
 /// Prevents compaction of log entries that backups still have to read.

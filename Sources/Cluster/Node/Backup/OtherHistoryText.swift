@@ -1,6 +1,6 @@
 import BackupCore
+import Basics
 package import Gateway
-import Identifiers
 
 extension NodeContext {
     /// What the status's `otherHistories` mean, and the steps for both choices; nil without any.

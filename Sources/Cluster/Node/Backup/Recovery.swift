@@ -1,13 +1,13 @@
 import BackupCore
+import Basics
 import Foundation
-import Identifiers
 import JSON
-package import Logs
 import ProcessKit
 import RaftCore
 import ReplicaCore
 import StateMachine
 import Synchronization
+package import System
 
 /// Makes a new cluster from the survivors of a lost majority (`docs/internals/backups.md`).
 ///

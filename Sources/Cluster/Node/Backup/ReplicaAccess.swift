@@ -1,8 +1,8 @@
 import BackupCore
+import Basics
 import ClusterTransport
 import Foundation
 import Gateway
-import Identifiers
 import Networking
 import RaftCore
 import RaftLog

@@ -1,6 +1,6 @@
 import BackupCore
+import Basics
 import Foundation
-import Identifiers
 import JSON
 
 /// Lists, verifies and restores backups without a server. All calls block and return a report in JSON.

@@ -1,6 +1,6 @@
+import Basics
 import Foundation
 import Gateway
-import Identifiers
 import InstanceRecords
 import JSON
 import RaftCore

@@ -1,6 +1,6 @@
 import BackupCore
+import Basics
 import Dispatch
-import Identifiers
 import InstanceRecords
 import RaftCore
 import RaftLog

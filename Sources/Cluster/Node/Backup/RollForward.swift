@@ -1,6 +1,6 @@
 import BackupCore
+import Basics
 import Foundation
-import Identifiers
 import InstanceRecords
 import JSON
 import RaftCore

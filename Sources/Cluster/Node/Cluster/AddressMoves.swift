@@ -1,6 +1,6 @@
+import Basics
 import Gateway
 import Glibc
-import Identifiers
 import ReplicaCore
 
 /// The file `moved`: new addresses of other members, as an operator has given them. Without them, nodes that have all

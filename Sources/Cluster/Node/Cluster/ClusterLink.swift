@@ -1,11 +1,11 @@
+import Basics
 package import ClusterTransport
 import Gateway
-import Identifiers
-import Logs
 import RaftCore
 package import ReplicaCore
 import StateStore
 import Synchronization
+import System
 
 /// Holds the peers' addresses and sends messages to them. `PeerTraffic` handles incoming messages.
 package final class ClusterLink: Sendable {

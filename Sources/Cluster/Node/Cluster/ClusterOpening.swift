@@ -1,8 +1,8 @@
 import ClusterCertificates
 import Gateway
 import Glibc
-import Outcomes
-import Waiting
+import StateMachine
+import System
 
 /// Turns a single server into a one-node cluster that others can join (`docs/internals/raft.md`).
 ///

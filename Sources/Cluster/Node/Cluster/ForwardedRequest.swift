@@ -1,8 +1,7 @@
 import BackupCore
+import Basics
 import ClusterTransport
 import Comparison
-import Identifiers
-import Outcomes
 import RaftCore
 import Records
 import ReplicaCore

@@ -1,9 +1,8 @@
-import Identifiers
-import Logs
+import Basics
 import RaftCore
 import ReplicaCore
 import Synchronization
-import Waiting
+import System
 
 /// Transfers groups to their preferred leaders.
 final class LeadershipMonitor: Sendable {

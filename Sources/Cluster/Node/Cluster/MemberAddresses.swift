@@ -1,7 +1,7 @@
+import Basics
 import Gateway
-import Identifiers
-import Logs
 import ReplicaCore
+import System
 
 /// The file `members` of a data folder: the last known addresses of the cluster's members. The state has them too, but
 /// a node with a damaged state needs this copy to fetch a replacement.

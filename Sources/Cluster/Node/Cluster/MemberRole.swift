@@ -1,4 +1,4 @@
-import Identifiers
+import Basics
 import RaftCore
 
 /// A node's role in a group, in ascending order.

@@ -1,12 +1,11 @@
+import Basics
 import ClusterTransport
 import Gateway
-import Identifiers
-import Logs
-import Outcomes
 import RaftCore
 import ReplicaCore
+import StateMachine
 import Synchronization
-import Waiting
+import System
 
 /// Keeps this node's view of itself in step with the cluster's list of members: enters its address there after a move,
 /// and finds out that it was removed, which Raft tells nobody.

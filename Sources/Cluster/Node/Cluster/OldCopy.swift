@@ -1,4 +1,4 @@
-import Identifiers
+import Basics
 import RaftCore
 
 /// The finding that this node or its leader was started from an old copy of a disk. It is kept in the file `old-copy`,

@@ -1,10 +1,10 @@
+import Basics
 import ClusterTransport
 import Glibc
-import Identifiers
 import JSON
-import Logs
 import RaftCore
 import Synchronization
+import System
 
 /// The file `peers` of a data folder: which data folder each other member has, as it was first seen. Written whole when
 /// a member is first accepted, and when one is removed.

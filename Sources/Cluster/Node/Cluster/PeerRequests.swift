@@ -1,12 +1,11 @@
+import Basics
 import ClusterTransport
 import Gateway
-import Identifiers
-import Logs
-import Outcomes
 import RaftCore
 import ReplicaCore
 import StateMachine
 import Synchronization
+import System
 
 /// Handles requests from other nodes.
 struct PeerRequests: Sendable {

@@ -1,9 +1,9 @@
+import Basics
 import ClusterTransport
-import Identifiers
-import Logs
 import RaftCore
 import ReplicaCore
 import Synchronization
+import System
 
 /// Dispatches messages and events from the transport to the node's parts.
 final class PeerTraffic: TransportHandler {

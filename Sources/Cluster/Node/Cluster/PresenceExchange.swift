@@ -1,5 +1,5 @@
+import Basics
 import ClusterTransport
-import Identifiers
 import RaftCore
 import ReplicaCore
 import Synchronization

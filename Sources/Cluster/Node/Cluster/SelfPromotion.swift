@@ -1,12 +1,11 @@
+import Basics
 import Gateway
 import Glibc
-import Identifiers
-import Logs
-import Outcomes
 import RaftCore
 import ReplicaCore
+import StateMachine
 import Synchronization
-import Waiting
+import System
 
 /// Requests the promotion of joined nodes to voters, so that the operator need not wait for them to catch up.
 package enum SelfPromotion {

@@ -1,9 +1,9 @@
+import Basics
 import ClusterTransport
-import Identifiers
 import RaftCore
 import ReplicaCore
 import Synchronization
-import Waiting
+import System
 
 /// The site and election priority of every known node (`docs/internals/raft.md`).
 ///

@@ -1,7 +1,6 @@
+import Basics
 import ClusterTransport
 import Foundation
-import Identifiers
-import Logs
 import RaftCore
 import RaftLog
 import Records
@@ -9,6 +8,7 @@ import ReplicaCore
 import StateMachine
 import StateStore
 import Synchronization
+import System
 
 /// Makes and serves snapshots for followers, and fetches and installs those offered to this node. Making and fetching
 /// run on their own threads and tasks. Each group's `SnapshotDeparture` decides when to make a snapshot and which one

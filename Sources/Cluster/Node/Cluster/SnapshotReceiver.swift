@@ -1,10 +1,10 @@
-import Identifiers
-import Logs
+import Basics
 import RaftCore
 import ReplicaCore
 import StateMachine
 import StateStore
 import Synchronization
+import System
 
 /// Fetches the snapshots that leaders offer to this node, and passes each to its replica once it is complete. Each
 /// group's `SnapshotArrival` decides what to fetch, from whom and when.

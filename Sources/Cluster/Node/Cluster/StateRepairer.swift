@@ -1,11 +1,11 @@
+import Basics
 import ClusterTransport
-import Identifiers
-import Logs
 import RaftCore
 import ReplicaCore
 import StateMachine
 import StateStore
 import Synchronization
+import System
 
 /// Fetches another member's state for each damaged group, and passes it to the group's thread. A `StateReplacement`
 /// decides whom to ask and when to retry.

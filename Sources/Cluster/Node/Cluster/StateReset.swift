@@ -1,14 +1,14 @@
+package import Basics
 import ClusterTransport
 import Gateway
-package import Identifiers
 import InstanceRecords
-package import Logs
 import RaftCore
 import RaftLog
 import Records
 import ReplicaCore
 import StateMachine
 import StateStore
+package import System
 
 /// Replaces a stopped node's damaged or diverged state with the leader's. The log installs the new state like any
 /// snapshot and keeps its term and vote, so nothing that other members rely on is lost.

@@ -1,7 +1,6 @@
-import Hashing
-import Identifiers
+import Basics
 import RaftCore
-import StorageFiles
+import System
 
 /// The file `state/terms-<group>`, which keeps `RaftNode.timeline` across restarts.
 ///

@@ -1,8 +1,7 @@
+import Basics
 import ClusterTransport
 import Comparison
 import Gateway
-import Identifiers
-import Outcomes
 import RaftCore
 import Records
 import ReplicaCore

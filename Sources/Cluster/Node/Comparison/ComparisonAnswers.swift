@@ -1,5 +1,5 @@
+import Basics
 import Comparison
-import Identifiers
 import Networking
 import ReplicaCore
 import Synchronization

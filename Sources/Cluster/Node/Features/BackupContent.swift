@@ -1,5 +1,5 @@
+package import Basics
 package import Gateway
-package import Identifiers
 package import StateStore
 
 /// Files that a feature keeps outside the replicated state, and that the state refers to.

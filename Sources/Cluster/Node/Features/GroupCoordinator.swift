@@ -1,7 +1,6 @@
 package import BackupCore
-package import Identifiers
+package import Basics
 package import InstanceRecords
-package import Outcomes
 package import StateMachine
 
 /// What the node needs from the module that keeps the instances, to spread them over several groups. That module owns

@@ -1,12 +1,12 @@
+package import Basics
 package import Gateway
-package import Identifiers
-package import Logs
 package import Networking
 import RaftCore
 package import RaftLog
 import ReplicaCore
 package import StateStore
 import Synchronization
+package import System
 
 /// What a `NodeService` may use of its node.
 package struct NodeContext: Sendable {

@@ -1,6 +1,6 @@
+package import Basics
 package import ClusterTransport
 package import Gateway
-package import Identifiers
 package import StateMachine
 
 /// The part of a feature that runs on every node, beside the replicated state. Each part is optional.

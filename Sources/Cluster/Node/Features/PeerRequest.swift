@@ -1,4 +1,4 @@
-package import Identifiers
+package import Basics
 package import Records
 
 /// A request from a node service to the same service on another node, with the forms of both directions.

@@ -1,4 +1,4 @@
-package import Identifiers
+package import Basics
 package import StateMachine
 
 /// Where a restore or a recovery has cut the history.

@@ -1,6 +1,5 @@
+import Basics
 import Gateway
-import Identifiers
-import Outcomes
 import ReplicaCore
 import StateMachine
 import Synchronization

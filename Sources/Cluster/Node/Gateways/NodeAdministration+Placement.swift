@@ -1,9 +1,8 @@
+import Basics
 package import Gateway
-import Identifiers
-package import Outcomes
 import RaftCore
 import ReplicaCore
-import StateMachine
+package import StateMachine
 
 /// Shows and changes the placement for operators.
 extension NodeAdministration {

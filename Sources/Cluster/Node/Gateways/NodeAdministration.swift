@@ -1,12 +1,11 @@
+import Basics
 import ClusterTransport
 package import Gateway
-import Identifiers
-package import Outcomes
 import RaftCore
 import ReplicaCore
-import StateMachine
+package import StateMachine
 import Synchronization
-import Waiting
+import System
 
 /// Executes operators' requests to the cluster.
 package struct NodeAdministration: ClusterAdministration {

@@ -1,6 +1,5 @@
+import Basics
 package import Gateway
-import Identifiers
-package import Outcomes
 import ReplicaCore
 package import StateMachine
 

@@ -1,10 +1,10 @@
+import Basics
 package import Gateway
-import Identifiers
 import InstanceRecords
 import Records
 package import StateMachine
 import StateStore
-import Waiting
+import System
 
 /// Answers queries from the group that owns the data, or from all groups of instances.
 package struct NodeQueries: QueryGateway {

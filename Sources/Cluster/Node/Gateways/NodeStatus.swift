@@ -1,5 +1,5 @@
+package import Basics
 package import Gateway
-package import Identifiers
 import RaftCore
 import ReplicaCore
 import StateMachine

@@ -1,6 +1,6 @@
+import Basics
 import ClusterTransport
 import Gateway
-import Identifiers
 import RaftCore
 import Records
 import ReplicaCore

@@ -1,13 +1,11 @@
+import Basics
 import Gateway
-import Identifiers
-import Logs
-import Outcomes
 import RaftCore
 import Records
 package import ReplicaCore
 import StateMachine
 import Synchronization
-import Waiting
+import System
 
 /// Gives members their roles, and adds groups under load (`docs/internals/groups.md`). Only the leader of group 0 acts.
 /// `VoterPlanner` and `GroupGrowth` decide; a failed step is retried in a later pass.

@@ -1,8 +1,8 @@
+import Basics
 import Gateway
-import Identifiers
-import Outcomes
 import RaftCore
 import ReplicaCore
+import StateMachine
 import Synchronization
 
 /// Keeps operators' changes of the voters in line with the setting `survive-failures`.

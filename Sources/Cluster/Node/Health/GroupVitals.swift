@@ -1,4 +1,4 @@
-package import Identifiers
+package import Basics
 package import Synchronization
 
 /// Counters and flags shared between a group's thread and the health monitors.

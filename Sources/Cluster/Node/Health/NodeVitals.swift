@@ -1,6 +1,6 @@
+package import Basics
 import ClusterCertificates
 package import Gateway
-package import Identifiers
 package import Synchronization
 
 /// The health data of a node's parts. Reading it never touches a disk.

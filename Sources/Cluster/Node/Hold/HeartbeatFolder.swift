@@ -1,8 +1,7 @@
 import BackupCore
+import Basics
 import FileStores
 import Glibc
-import Hashing
-import Identifiers
 import JSON
 
 /// The heartbeats in a backup location (`docs/reference/backup-format.md`). All calls block.

@@ -1,9 +1,9 @@
 import BackupCore
-import Identifiers
-import Logs
+import Basics
 import ProcessKit
 import StateMachine
 import Synchronization
+import System
 
 /// Keeps this node's heartbeat in its backup location, and looks there for its original, and for a site or a copy that
 /// has replaced it. It has a thread of its own, so that no backup delays a beat.

@@ -1,5 +1,4 @@
 import Gateway
-import Outcomes
 package import StateMachine
 
 /// A command by which the cluster takes something from outside. Every hold refuses it.

@@ -1,8 +1,7 @@
 import BackupCore
-import Identifiers
-import Logs
+import Basics
 import Synchronization
-import Waiting
+import System
 
 /// The switch that keeps a copy of a cluster from acting on the world (`docs/internals/backups.md`). Whatever calls,
 /// takes from or writes to something outside the cluster asks it first. Reading it never touches a disk.

@@ -1,7 +1,7 @@
 import BackupCore
+import Basics
 import FileStores
-import Identifiers
-import Logs
+import System
 
 extension HoldService {
     /// The id of the cluster that this one was restored from.

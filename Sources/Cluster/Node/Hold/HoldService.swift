@@ -1,12 +1,11 @@
 import BackupCore
+import Basics
 package import Gateway
-import Identifiers
-import Logs
 import RaftCore
 import Records
 import ReplicaCore
 import Synchronization
-import Waiting
+import System
 
 /// Passes the hold on to the other nodes, and lifts it for an operator. In a restored cluster, it also lifts it while
 /// the original is gone.

@@ -1,8 +1,7 @@
 import BackupCore
-import Identifiers
+import Basics
 import JSON
-import Logs
-import StorageFiles
+import System
 
 /// Holds a node whose heartbeat another server writes, because one of the two is a clone. All calls block.
 struct NamesakeWatch {

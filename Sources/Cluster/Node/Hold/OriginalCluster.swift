@@ -1,7 +1,7 @@
 import BackupCore
+package import Basics
 import Gateway
 import Glibc
-package import Identifiers
 import ProcessKit
 import RaftCore
 import ReplicaCore

@@ -1,5 +1,5 @@
 import BackupCore
-import Identifiers
+import Basics
 
 /// Makes a restored folder start held. It looks at the original's heartbeats before and after the restore, so that the
 /// restore's own time counts towards the wait. Blocks.

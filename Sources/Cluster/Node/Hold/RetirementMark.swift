@@ -1,7 +1,6 @@
+import Basics
 import FileStores
 import Gateway
-import Hashing
-import Identifiers
 import JSON
 
 /// The file of `--secrets-key-file`, among a node's options.

@@ -1,8 +1,8 @@
-import Identifiers
+import Basics
 import RaftCore
 import ReplicaCore
 import Synchronization
-import Waiting
+import System
 
 /// Keeps the leader of a group of instances from executing commands until it has what was deployed while the group had
 /// no leader (`docs/internals/groups.md`). `ClusterBacklog` decides.

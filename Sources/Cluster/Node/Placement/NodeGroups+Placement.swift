@@ -1,6 +1,5 @@
-import Identifiers
+import Basics
 import InstanceRecords
-import Outcomes
 import RaftCore
 package import ReplicaCore
 import StateMachine

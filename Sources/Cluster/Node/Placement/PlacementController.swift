@@ -1,10 +1,9 @@
-import Identifiers
-import Logs
-import Outcomes
+import Basics
 import RaftCore
 import ReplicaCore
 import StateMachine
 import Synchronization
+import System
 
 /// Reconciles the cluster with the placement table (`docs/internals/groups.md`). Every node starts and releases its
 /// own replicas, every leader changes the members of its group, and the leader of group 0 writes the next move.

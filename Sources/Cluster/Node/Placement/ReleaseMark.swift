@@ -1,4 +1,4 @@
-import Identifiers
+import Basics
 import RaftLog
 
 /// The file `released-<group>` records that the node deleted a state on purpose (`docs/internals/groups.md`). It

@@ -1,11 +1,11 @@
-import Identifiers
-import Logs
+import Basics
 import RaftCore
 import RaftLog
 import ReplicaCore
 import StateMachine
 import StateStore
 import Synchronization
+import System
 
 /// Starts and releases replicas while the node runs. A released replica loses its state and history, but keeps its
 /// term, its vote and the end of its log, so its group sees it as a stopped member (`docs/internals/groups.md`).

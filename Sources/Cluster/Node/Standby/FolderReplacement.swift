@@ -1,8 +1,8 @@
 import BackupCore
+import Basics
 import Foundation
 import Gateway
-import Identifiers
-package import Logs
+package import System
 
 /// Replaces a node's data after a takeover, and keeps the old data in a subfolder (`docs/internals/backups.md`).
 ///

@@ -1,11 +1,10 @@
+import Basics
 import Gateway
-import Identifiers
-import Outcomes
 import RaftCore
 import ReplicaCore
 import StateMachine
 import Synchronization
-import Waiting
+import System
 
 /// The planned switch-over to the standby site (`docs/internals/backups.md`).
 extension NodeAdministration {

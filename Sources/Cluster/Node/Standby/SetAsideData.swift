@@ -1,5 +1,5 @@
+package import Basics
 import Glibc
-package import Identifiers
 import RaftCore
 import RaftLog
 import ReplicaCore

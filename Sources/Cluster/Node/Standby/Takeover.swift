@@ -1,12 +1,11 @@
+import Basics
 import Foundation
 import Gateway
-import Identifiers
 import JSON
-import Logs
 import RaftCore
 import ReplicaCore
 import StateMachine
-import Waiting
+import System
 
 /// Lets a standby node take over from a lost main site (`docs/internals/backups.md`).
 ///

@@ -1,6 +1,6 @@
-import Identifiers
+import Basics
 import RaftCore
-import StorageFiles
+import System
 
 /// Reads one group's entries from segments. Written bytes never change, so this does not need the turn.
 struct EntryReader {

@@ -1,4 +1,4 @@
-import Identifiers
+import Basics
 
 /// Consecutive entries of one group in one segment, possibly interleaved with other records. One run indexes many
 /// entries, and is short enough that a lookup reads little extra data.

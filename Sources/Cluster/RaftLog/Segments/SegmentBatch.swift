@@ -1,5 +1,4 @@
-import Checksum
-import Identifiers
+import Basics
 import RaftCore
 
 /// Records that are written with one call and take effect atomically.

@@ -1,5 +1,5 @@
 import RaftCore
-import StorageFiles
+import System
 
 /// The contents of a log's segments. `init(reading:)` changes nothing; `open` prepares the log for writing.
 struct SegmentContents {

@@ -1,4 +1,4 @@
-import StorageFiles
+import System
 
 /// Creates, opens and removes the files of one log. Not thread-safe.
 struct SegmentFolder {

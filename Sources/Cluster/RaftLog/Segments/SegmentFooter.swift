@@ -1,4 +1,4 @@
-import Identifiers
+import Basics
 import RaftCore
 
 /// The last batch of a finished segment: an index of the entries that were live at the time. With it, opening the log

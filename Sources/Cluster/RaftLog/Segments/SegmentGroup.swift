@@ -1,4 +1,4 @@
-import Identifiers
+import Basics
 import RaftCore
 
 /// A group's record in a segment: its status, and its oldest retained entry.

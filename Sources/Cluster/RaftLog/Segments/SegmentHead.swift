@@ -1,5 +1,5 @@
 import RaftCore
-import StorageFiles
+import System
 
 /// The segment that is being appended to.
 struct SegmentHead {

@@ -1,5 +1,4 @@
-import Checksum
-import Identifiers
+import Basics
 import RaftCore
 
 /// The first 64 bytes of a segment: magic (8), version (4), zero (4), number (8), node (8), directory (8), size (8),

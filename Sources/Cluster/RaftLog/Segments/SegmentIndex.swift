@@ -1,4 +1,4 @@
-import Identifiers
+import Basics
 import RaftCore
 
 /// The in-memory index of all groups' entries. About a thousandth of the log's size.

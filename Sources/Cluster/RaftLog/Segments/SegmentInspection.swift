@@ -1,4 +1,4 @@
-import StorageFiles
+import System
 
 /// Verifies a segment's checksums for the background scan, concurrently with appends.
 struct SegmentInspection {

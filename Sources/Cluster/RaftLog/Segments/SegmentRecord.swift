@@ -1,5 +1,4 @@
-import Checksum
-import Identifiers
+import Basics
 import RaftCore
 
 /// One record of a segment. Its layout:

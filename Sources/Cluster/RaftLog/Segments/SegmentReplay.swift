@@ -1,4 +1,4 @@
-import Identifiers
+import Basics
 import RaftCore
 
 /// The state of a log, rebuilt by replaying its segments' records. Their checksums have been verified, but their

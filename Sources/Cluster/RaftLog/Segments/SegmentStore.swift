@@ -1,6 +1,6 @@
-import Identifiers
+import Basics
 import RaftCore
-import StorageFiles
+import System
 
 /// Stores a log's groups and entries in segments. It appends to the last one and deletes the oldest when they hold no
 /// live entries. Unless noted otherwise, only the thread that has the `SegmentRaftLog`'s turn may use it.

@@ -1,6 +1,6 @@
-package import Identifiers
+package import Basics
 package import RaftCore
-import StorageFiles
+import System
 
 /// Read-only access to the log of a stopped node, for inspection before an operator decides what to do.
 package struct StoppedLog {

@@ -1,4 +1,4 @@
-package import Identifiers
+package import Basics
 import StateMachine
 
 /// Decides when a cluster adds groups by itself (`docs/internals/groups.md`). That cannot be undone, so whatever is in

@@ -1,4 +1,4 @@
-package import Identifiers
+package import Basics
 package import RaftCore
 
 /// Decides which members vote in group 0, and how many replicas the other groups get (`docs/internals/groups.md`). It

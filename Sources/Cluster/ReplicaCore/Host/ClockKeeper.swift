@@ -1,4 +1,4 @@
-package import Identifiers
+package import Basics
 
 /// Decides which date a node goes by, and whether anything may be deleted by it (`docs/internals/raft.md`).
 ///

@@ -1,4 +1,4 @@
-package import Identifiers
+package import Basics
 
 /// Decides which of a thread's groups are stepped next: the woken ones in order, then those whose deadline has come.
 /// Idle groups cost nothing.

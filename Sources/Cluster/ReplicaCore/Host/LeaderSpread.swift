@@ -1,4 +1,4 @@
-package import Identifiers
+package import Basics
 package import RaftCore
 
 /// Spreads the leadership of groups over the nodes, so that all of them execute (`docs/internals/groups.md`). Each

@@ -1,4 +1,4 @@
-import Identifiers
+import Basics
 import RaftCore
 
 /// Orders log writes, one at a time. Work that found no space blocks all later work, even if that needs no space,

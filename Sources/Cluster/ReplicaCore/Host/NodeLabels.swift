@@ -1,4 +1,4 @@
-package import Identifiers
+package import Basics
 
 /// A node's site and election priority, as configured by its operator (`docs/internals/raft.md`).
 package struct NodeLabels: Hashable, Sendable {

@@ -1,4 +1,4 @@
-package import Identifiers
+package import Basics
 
 /// Detects silent nodes on behalf of all sleeping groups: one heartbeat between two nodes replaces those of all their
 /// groups (`docs/internals/node.md`). The returned inputs go to every replica of a group of instances.

@@ -1,4 +1,4 @@
-package import Identifiers
+package import Basics
 
 /// Plans the placement of replicas, one small move at a time (`docs/internals/groups.md`): a learner is added, and once
 /// it has caught up it replaces a voter or is promoted. Repeated calls converge, whatever happens in between: every

@@ -1,4 +1,4 @@
-package import Identifiers
+package import Basics
 package import RaftCore
 
 /// Tracks a snapshot offered to a replica, from the first offer until it is installed.

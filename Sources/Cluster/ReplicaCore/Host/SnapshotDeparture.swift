@@ -1,4 +1,4 @@
-package import Identifiers
+package import Basics
 package import RaftCore
 
 /// Manages the snapshot that a replica offers to lagging members: when to make one, which one to offer, and how much

@@ -1,4 +1,4 @@
-package import Identifiers
+package import Basics
 package import RaftCore
 
 /// Decides how a node with a damaged state gets another member's: whom to ask, when to ask again, and when to start

@@ -1,4 +1,4 @@
-package import Identifiers
+package import Basics
 
 /// Decides when a sleeping group frees its database's parsed schema and compiled statements (`docs/internals/node.md`).
 /// Rebuilding them takes time, so a group that wakes often unloads rarely. Unloading repeats at growing intervals,

@@ -1,4 +1,4 @@
-package import Identifiers
+package import Basics
 
 /// Stretches the intervals at which a group writes its history and saves its state. Each write costs about the same
 /// pages and syncs whatever it holds, so a group with an eighth of the full rate waits eight times as long and writes

@@ -1,4 +1,4 @@
-package import Identifiers
+package import Basics
 
 /// The transfers from group 0 that the groups of instances have not acknowledged, according to one replica of group 0.
 /// Every node has such a replica, so every leader can see whether its group is behind (`docs/internals/groups.md`).

@@ -1,4 +1,4 @@
-package import Identifiers
+package import Basics
 
 /// Keeps the copies of all replicas that move to or from a node below one rate (`docs/internals/groups.md`).
 package struct CopyThrottle: Sendable {

@@ -1,4 +1,4 @@
-package import Identifiers
+package import Basics
 package import RaftCore
 
 /// The latest reports of all nodes and groups, including this node's. It may be out of date; a request routed to the

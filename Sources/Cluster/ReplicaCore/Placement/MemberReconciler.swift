@@ -1,4 +1,4 @@
-package import Identifiers
+package import Basics
 package import RaftCore
 
 /// Reconciles a group's members with the placement table. It is stateless: each step follows from the current members,

@@ -1,4 +1,4 @@
-package import Identifiers
+package import Basics
 import StateMachine
 
 /// Why the placement table cannot be changed as an operator wants.

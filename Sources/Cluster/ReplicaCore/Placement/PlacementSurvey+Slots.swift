@@ -1,4 +1,4 @@
-package import Identifiers
+package import Basics
 package import StateMachine
 
 /// Moves of slots, and the draining of groups (`docs/internals/groups.md`).

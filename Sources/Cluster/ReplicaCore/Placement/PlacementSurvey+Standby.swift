@@ -1,4 +1,4 @@
-package import Identifiers
+package import Basics
 import RaftCore
 
 /// The standby site: which of its nodes follow which groups, and the switch-over to it.

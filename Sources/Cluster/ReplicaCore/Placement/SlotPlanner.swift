@@ -1,4 +1,4 @@
-package import Identifiers
+package import Basics
 package import StateMachine
 
 /// Plans slot moves, so that groups get even shares while as few slots as possible move.

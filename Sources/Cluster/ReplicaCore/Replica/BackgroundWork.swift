@@ -1,4 +1,4 @@
-import Identifiers
+import Basics
 import StateMachine
 
 /// A leader's background work: due timers and stored continuations, within their payers' budgets.

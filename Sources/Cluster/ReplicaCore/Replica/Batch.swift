@@ -1,5 +1,4 @@
-import Identifiers
-import Outcomes
+import Basics
 import RaftCore
 import StateMachine
 

@@ -1,6 +1,4 @@
-import Compression
-package import Identifiers
-import Outcomes
+package import Basics
 import Records
 package import StateMachine
 

@@ -1,4 +1,4 @@
-import Identifiers
+import Basics
 import RaftCore
 
 /// Empty appends that only announce a commit. A leader that commits a batch is usually about to send the next, which

@@ -1,4 +1,4 @@
-import Identifiers
+import Basics
 import RaftCore
 
 /// Decides when this replica campaigns, declines to lead, and transfers leadership, beyond what Raft does by itself.

@@ -1,4 +1,4 @@
-import Identifiers
+import Basics
 import StateMachine
 
 /// The feature level that each member has reported, and when. Reports expire, because a member may have been

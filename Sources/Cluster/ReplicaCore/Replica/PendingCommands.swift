@@ -1,5 +1,4 @@
-import Identifiers
-import Outcomes
+import Basics
 import StateMachine
 
 /// The commands that wait at a leader: for execution in the queue, or parked as long polls until there is work.

@@ -1,5 +1,4 @@
-import Identifiers
-import Outcomes
+import Basics
 import StateMachine
 
 /// What a replica and its parts produce for the host: the actions of the current step, in order, and the statistics.

@@ -1,4 +1,4 @@
-import Identifiers
+import Basics
 import RaftCore
 
 /// A follower's attempts to be elected before the time-out, because the leader's process is gone.

@@ -1,4 +1,4 @@
-import Identifiers
+import Basics
 import StateMachine
 
 /// When the changes that are only in memory are saved, and how the save in progress is doing.

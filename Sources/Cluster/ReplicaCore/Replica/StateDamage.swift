@@ -1,4 +1,4 @@
-package import Identifiers
+package import Basics
 
 /// Why a replica's state is wrong. It serves nothing, but still appends and votes.
 package struct StateDamage: Hashable, Sendable {

@@ -1,4 +1,4 @@
-package import Identifiers
+package import Basics
 package import StateMachine
 
 /// Saves the state, and removes archived instances from it.

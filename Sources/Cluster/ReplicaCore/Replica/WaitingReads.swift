@@ -1,4 +1,4 @@
-import Identifiers
+import Basics
 import RaftCore
 
 /// Linearizable reads that wait until their index is applied, or saved if they read the database.

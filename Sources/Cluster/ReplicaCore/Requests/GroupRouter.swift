@@ -1,4 +1,4 @@
-package import Identifiers
+package import Basics
 package import StateMachine
 
 /// Chooses a command's group when there are several groups of instances (`docs/internals/groups.md`). A request then

@@ -1,4 +1,4 @@
-package import Identifiers
+package import Basics
 package import RaftCore
 
 /// The members that a node is connected to.

@@ -1,4 +1,4 @@
-import Identifiers
+import Basics
 import RaftCore
 
 /// The read index requests that make reads linearizable: which callers wait for which request, and when to retry.

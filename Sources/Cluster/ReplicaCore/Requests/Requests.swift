@@ -1,5 +1,4 @@
-package import Identifiers
-import Outcomes
+package import Basics
 import RaftCore
 import StateMachine
 

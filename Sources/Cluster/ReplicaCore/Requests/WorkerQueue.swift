@@ -1,4 +1,4 @@
-import Identifiers
+import Basics
 import StateMachine
 
 /// A node's workers with the same subject, and what the node knows of each group for them. While any of them waits,

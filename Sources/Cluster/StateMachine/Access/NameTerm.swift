@@ -1,4 +1,4 @@
-package import Identifiers
+package import Basics
 package import Records
 
 /// The time during which a name meant one person (`docs/internals/security.md`).

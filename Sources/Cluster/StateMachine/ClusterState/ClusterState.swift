@@ -1,5 +1,4 @@
 package import Records
-package import StateMachine
 
 /// Cluster-wide settings. Group 0 decides them; every other group copies them with an event of its own, so each group's
 /// state is self-contained.

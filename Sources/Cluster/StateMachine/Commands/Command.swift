@@ -1,4 +1,4 @@
-package import Identifiers
+package import Basics
 package import Records
 
 /// A command of any kind with its requester. Between nodes it is prefixed by its number and the requester; `Catalogue`

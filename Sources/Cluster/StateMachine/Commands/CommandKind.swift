@@ -1,4 +1,4 @@
-package import Identifiers
+package import Basics
 package import Records
 
 /// A kind of client command. Its syntax is checked beforehand; everything that needs state is checked when it is

@@ -1,4 +1,4 @@
-package import Identifiers
+package import Basics
 
 /// Which group executes a command when there are several groups of instances (`docs/internals/groups.md`).
 package enum CommandPlace: Hashable, Sendable {

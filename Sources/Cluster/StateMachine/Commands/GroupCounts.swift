@@ -1,4 +1,4 @@
-package import Identifiers
+package import Basics
 package import Records
 
 /// How many groups of instances a cluster has. Groups are numbered from 1 and come into service in that order, so four

@@ -1,4 +1,4 @@
-package import Identifiers
+package import Basics
 package import Records
 
 /// A command that a leader issues itself, mostly because something is due, or that one group sends to another. Like a

@@ -1,4 +1,4 @@
-package import Identifiers
+package import Basics
 package import Records
 
 /// The hash bucket of something that has a name instead of a key (`docs/internals/groups.md`). Names map to slots

@@ -1,4 +1,4 @@
-public import Identifiers
+public import Basics
 public import Records
 
 /// A kind of event. Events are what is replicated: the leader decides them, and every replica applies them in the same

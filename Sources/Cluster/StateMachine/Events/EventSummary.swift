@@ -1,4 +1,4 @@
-package import Identifiers
+package import Basics
 
 /// What a replica has to know of a batch's events once they are applied, so that it need not keep them.
 package struct EventSummary: Hashable, Sendable {

@@ -1,5 +1,3 @@
-package import StateMachine
-
 /// The outcome of a client's command or an operator's request, from the replica that executed it to the API.
 package enum RequestOutcome: Hashable, Sendable {
     /// Executed, committed and durable. With `Answer.rejected`, the engine rejected it and nothing changed.

@@ -1,4 +1,4 @@
-package import Identifiers
+package import Basics
 public import Records
 
 /// A quarantined item, which must not be executed again.

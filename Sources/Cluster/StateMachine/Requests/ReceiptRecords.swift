@@ -1,4 +1,4 @@
-public import Identifiers
+public import Basics
 public import Records
 
 /// The receipt of a request with an idempotency key. Rows are appended in time order and removed oldest first, so

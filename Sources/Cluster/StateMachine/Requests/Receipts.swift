@@ -1,4 +1,4 @@
-package import Identifiers
+package import Basics
 import Records
 
 /// The receipts of requests, and how far each gateway has finished its requests.

@@ -1,4 +1,4 @@
-package import Identifiers
+package import Basics
 package import Records
 
 /// Stores a request's receipt, replacing any earlier one.

@@ -1,4 +1,4 @@
-package import Identifiers
+package import Basics
 public import Records
 
 /// Identifies a request for as long as a retry may arrive. A retry gets the first outcome.

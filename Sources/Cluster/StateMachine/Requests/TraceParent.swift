@@ -1,4 +1,4 @@
-package import Identifiers
+package import Basics
 
 /// A place in a trace, as the `traceparent` header of W3C Trace Context has it (`docs/internals/events.md`).
 package struct TraceParent: Hashable, Sendable {

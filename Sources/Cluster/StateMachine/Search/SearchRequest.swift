@@ -1,4 +1,4 @@
-package import Identifiers
+package import Basics
 
 /// How a filter compares. The numbers travel between nodes: new ones come last.
 package enum ComparisonOperator: UInt8, Hashable, Sendable {

@@ -1,4 +1,4 @@
-package import Identifiers
+package import Basics
 public import Records
 
 /// A group's state as commands see it and events change it: the rows of all modules (`Catalogue`), including receipts.

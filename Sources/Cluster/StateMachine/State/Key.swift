@@ -1,4 +1,4 @@
-public import Identifiers
+public import Basics
 public import Records
 
 /// The identity of anything the engine keeps: `group << 51 | counter`. Keys of one group grow with time, so tables that

@@ -1,4 +1,4 @@
-package import Identifiers
+package import Basics
 
 /// The end of a group's event stream. Ensures that the stream has no gaps.
 package struct EventStreamEnd: Hashable, Sendable {

@@ -1,4 +1,4 @@
-package import Identifiers
+package import Basics
 package import StateMachine
 
 /// Moves ended instances and the event stream to the history. Used by one thread.

@@ -1,4 +1,4 @@
-package import Identifiers
+package import Basics
 import StateMachine
 
 /// A damaged or missing part of the history, which loses ended instances or entries of the event stream.

@@ -1,4 +1,4 @@
-package import Identifiers
+package import Basics
 
 /// One entry of a group's event stream, copied from a log entry. Its index is its permanent position.
 package struct HistoryEntry: Hashable, Sendable {

@@ -1,5 +1,5 @@
+import Basics
 import Glibc
-import Identifiers
 import Records
 import SQLite
 

@@ -1,4 +1,4 @@
-import Identifiers
+import Basics
 import SQLite
 
 /// Compares the files in a history's folder with those that should be there, when it is opened.

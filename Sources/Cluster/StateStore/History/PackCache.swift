@@ -1,4 +1,4 @@
-import Identifiers
+import Basics
 
 /// An LRU cache of packs, for all partitions that one thread reads.
 final class PackCache {

@@ -1,5 +1,4 @@
-import Compression
-import Identifiers
+import Basics
 import Records
 import SQLite
 

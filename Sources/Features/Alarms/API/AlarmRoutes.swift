@@ -1,9 +1,7 @@
 import Alarms
+import Basics
 import Gateway
 package import HTTPAPI
-import HTTPMessages
-import Health
-import Identifiers
 import JSON
 import StateMachine
 

@@ -1,6 +1,6 @@
+package import Alarms
 import Gateway
 package import HTTPAPI
-package import Health
 import Node
 
 extension Call {

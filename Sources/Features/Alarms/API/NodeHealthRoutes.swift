@@ -1,8 +1,7 @@
+import Alarms
+import Basics
 import Gateway
 import HTTPAPI
-import HTTPMessages
-import Health
-import Identifiers
 import JSON
 import StateMachine
 

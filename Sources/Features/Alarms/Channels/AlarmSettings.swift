@@ -1,6 +1,5 @@
-import Alarms
+package import Alarms
 import Foundation
-package import Health
 import JSON
 import MailTransport
 import OutboundHTTP

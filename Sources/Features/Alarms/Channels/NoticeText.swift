@@ -1,7 +1,6 @@
 import Alarms
+import Basics
 import Foundation
-import Health
-import Identifiers
 import JSON
 import MailTransport
 

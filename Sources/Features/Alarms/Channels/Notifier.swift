@@ -1,6 +1,6 @@
+package import Alarms
+package import Basics
 import Foundation
-package import Health
-package import Identifiers
 import JSON
 import OutboundHTTP
 import ProcessKit

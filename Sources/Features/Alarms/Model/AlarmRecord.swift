@@ -1,4 +1,4 @@
-package import Identifiers
+package import Basics
 package import Records
 
 /// An alarm, from when it was last raised. It is kept after it has cleared, until its slot is needed.

@@ -1,4 +1,4 @@
-package import Identifiers
+package import Basics
 package import Records
 
 /// A span of time in which matching alarms notify nobody. One that starts later is a maintenance window.

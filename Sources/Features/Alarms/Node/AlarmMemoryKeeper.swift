@@ -1,12 +1,11 @@
 import Alarms
+import Basics
 import EventStream
-import Health
-import Identifiers
-import Logs
 import Node
 import Records
 import StateMachine
 import Synchronization
+import System
 
 /// Keeps the monitor's `AlarmMemory` in the data folder, and gives it the news of a takeover. It has a thread of its
 /// own, because the monitor's must not wait for a disk.

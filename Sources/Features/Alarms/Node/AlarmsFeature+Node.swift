@@ -1,12 +1,10 @@
 import Alarms
-import Channels
+import Basics
 import CommandParsing
 import EventStream
 import FeatureKit
 import Gateway
 import HTTPAPI
-import Health
-import Identifiers
 package import Node
 import Records
 import StateMachine

@@ -1,7 +1,6 @@
 package import Alarms
-package import Health
-package import Identifiers
-package import Outcomes
+package import Basics
+package import StateMachine
 
 /// The alarms as one node has them at one moment.
 package struct AlarmSnapshot: Sendable {

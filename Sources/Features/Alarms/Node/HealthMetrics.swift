@@ -1,7 +1,6 @@
 import Alarms
+import Basics
 import Gateway
-import Health
-import Identifiers
 import Node
 import Synchronization
 

@@ -1,16 +1,13 @@
 import Alarms
-import Channels
+import Basics
 import EventStream
 import Gateway
-import Health
-import Identifiers
-import Logs
 import Node
-import Outcomes
 import ReplicaCore
 import StateMachine
 import StateStore
 import Synchronization
+import System
 
 /// Runs the node's `HealthMonitor` on a thread that never touches a disk, and performs its actions.
 final class HealthRunner: Sendable {

@@ -1,15 +1,14 @@
+import Alarms
+import Basics
 import ClusterTransport
 import Gateway
-import Health
-import Identifiers
-import Logs
 import Node
 import RaftCore
 import ReplicaCore
 import StateMachine
 import StateStore
 import Synchronization
-import Waiting
+import System
 
 /// Measures the `NodeFacts`. Whatever needs the disk is measured on a thread of its own, so that a node whose disk
 /// hangs can still say so.

@@ -1,4 +1,4 @@
-package import Health
+package import Alarms
 package import Node
 
 extension Installation {

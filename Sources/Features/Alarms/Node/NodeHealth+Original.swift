@@ -1,10 +1,9 @@
 import Alarms
+import Basics
 import Glibc
-import Health
-import Identifiers
 import Node
 import Synchronization
-import Waiting
+import System
 
 extension NodeHealth {
     /// A channel that is down for longer hears of it after the node's next start.

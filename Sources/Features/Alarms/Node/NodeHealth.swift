@@ -1,12 +1,10 @@
 import Alarms
+import Basics
 import Gateway
-import Health
-import Identifiers
 import Node
-import Outcomes
 import StateMachine
 import Synchronization
-import Waiting
+import System
 
 /// Serves nodes and alarms, and applies operators' changes.
 struct NodeHealth: HealthGateway {

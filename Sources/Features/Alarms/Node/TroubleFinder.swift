@@ -1,8 +1,6 @@
 import Alarms
-import Channels
+import Basics
 import Gateway
-import Health
-import Identifiers
 import Records
 import StateMachine
 

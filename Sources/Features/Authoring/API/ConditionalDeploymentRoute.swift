@@ -1,6 +1,6 @@
 import Authoring
+import Basics
 import HTTPAPI
-import HTTPMessages
 import ProcessEngine
 import ProcessesFeature
 

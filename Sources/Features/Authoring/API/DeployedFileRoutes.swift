@@ -1,8 +1,6 @@
-import Encodings
+import Basics
 import Gateway
 import HTTPAPI
-import HTTPMessages
-import Identifiers
 import JSON
 import ProcessEngine
 import ProcessesFeature

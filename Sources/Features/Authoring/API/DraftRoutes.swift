@@ -1,8 +1,7 @@
 import Authoring
+import Basics
 import Gateway
 import HTTPAPI
-import HTTPMessages
-import Identifiers
 import JSON
 import StateMachine
 

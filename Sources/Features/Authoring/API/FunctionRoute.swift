@@ -1,6 +1,6 @@
+import Basics
 import FEEL
 import HTTPAPI
-import HTTPMessages
 import JSON
 
 /// The built-in functions of FEEL, which the editors suggest.

@@ -1,6 +1,6 @@
+import Basics
 import BuiltInJobs
 import HTTPAPI
-import HTTPMessages
 import JSON
 import JobSchema
 

@@ -1,11 +1,10 @@
 import Authentication
+import Basics
 import DMN
 import FEEL
 import FEELChecking
 import Forms
 import HTTPAPI
-import HTTPMessages
-import Identifiers
 import JSON
 import ProcessEngine
 import TimeZones

@@ -1,4 +1,4 @@
-package import Identifiers
+package import Basics
 package import ProcessEngine
 package import Records
 

@@ -1,9 +1,9 @@
-import ClusterAdminCommands
+import ClusterAdminFeature
 import CommandLineClient
 import CommandParsing
 import Foundation
 import Node
-import SetupKeys
+import SetupFeature
 
 struct BackupCommand: ParsableCommand {
     static let configuration = CommandConfiguration(

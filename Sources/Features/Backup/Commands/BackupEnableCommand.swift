@@ -1,12 +1,12 @@
 import BackupCore
-import ClusterAdminCommands
+import ClusterAdminFeature
 import CommandLineClient
 import CommandParsing
+import DrillsFeature
 import FileStores
 import JSON
 import ProcessKit
-import RestartCommands
-import SettingsCommands
+import SettingsFeature
 
 struct BackupEnableCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(

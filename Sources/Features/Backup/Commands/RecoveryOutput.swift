@@ -1,4 +1,4 @@
-import ClusterAdminCommands
+import ClusterAdminFeature
 import CommandLineClient
 import CommandParsing
 import FileStores

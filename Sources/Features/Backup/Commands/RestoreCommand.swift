@@ -1,12 +1,12 @@
-import ClusterAdminCommands
+import ClusterAdminFeature
 import ClusterCertificates
 import CommandLineClient
 import CommandParsing
 import Foundation
 import Gateway
 import HTTPAPI
-import Logs
 import Node
+import System
 
 /// What `restore` and `recover` make: a single server, or the first node of a new cluster.
 struct FounderOptions: ParsableArguments {

@@ -1,13 +1,13 @@
 import Authentication
 import BPMNModel
 import BPMNParsing
+import Basics
 import BuiltInJobs
 import Bundles
 import Gateway
 package import HTTPAPI
-import HTTPMessages
-import PluginManifest
-import PluginStore
+import JobSchema
+import PluginsFeature
 package import ProcessEngine
 
 package enum BundleRoutes {

@@ -1,14 +1,13 @@
 import Authentication
 import BPMNModel
 import BPMNParsing
+import Basics
 import BuiltInJobs
 import Bundles
 import Gateway
 import HTTPAPI
-import HTTPMessages
-import Identifiers
 import JSON
-import PluginManifest
+import JobSchema
 import ProcessEngine
 import ProcessesFeature
 import StateMachine

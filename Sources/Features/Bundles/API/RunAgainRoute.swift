@@ -1,8 +1,7 @@
+import Basics
 import Bundles
 import Gateway
 import HTTPAPI
-import HTTPMessages
-import Identifiers
 import JSON
 import Node
 import ProcessEngine

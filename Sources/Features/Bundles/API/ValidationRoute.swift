@@ -1,14 +1,14 @@
 import BPMNModel
 import BPMNParsing
+import Basics
 import BuiltInJobs
 import Bundles
 import HTTPAPI
-import HTTPMessages
 import JSON
-import PluginManifest
-import PluginStore
+import JobSchema
+import PluginsFeature
 import ProcessEngine
-import ProcessesCommands
+import ProcessesFeature
 import StateMachine
 
 /// Checks a file as a deployment does, for editors that ask while the user types.

@@ -5,8 +5,7 @@ import Bundles
 import CommandLineClient
 import CommandParsing
 import JSON
-import ProcessesCommands
-import ResourceFiles
+import ProcessesFeature
 
 struct BundleCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(

@@ -3,7 +3,7 @@ import Bundles
 import CommandLineClient
 import CommandParsing
 import JSON
-import ProcessesCommands
+import ProcessesFeature
 
 struct BundleRunCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(

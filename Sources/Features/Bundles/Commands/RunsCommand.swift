@@ -2,7 +2,7 @@ import Bundles
 import CommandLineClient
 import CommandParsing
 import JSON
-import ProcessesCommands
+import ProcessesFeature
 
 struct RunsCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(

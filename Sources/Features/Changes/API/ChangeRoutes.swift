@@ -1,15 +1,12 @@
 import BPMNParsing
+import Basics
 import BundlesFeature
 import Changes
 import Gateway
 import HTTPAPI
-import HTTPMessages
 import JSON
-import ModelEditing
 import ProcessEngine
 import ProcessesFeature
-
-@testable import ChangesCommands
 
 /// Changes the model of one running instance.
 enum ChangeRoutes {

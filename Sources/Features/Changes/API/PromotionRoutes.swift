@@ -1,11 +1,9 @@
+import Basics
+import Changes
 import Gateway
 import HTTPAPI
-import HTTPMessages
-import ModelEditing
 import ProcessEngine
 import ProcessesFeature
-
-@testable import ChangesCommands
 
 /// Makes a private version the newest version of its process.
 enum PromotionRoutes {

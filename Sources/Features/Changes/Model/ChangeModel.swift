@@ -1,5 +1,4 @@
-package import Identifiers
-package import ModelEditing
+package import Basics
 package import ProcessEngine
 package import Records
 

@@ -1,5 +1,5 @@
+import Basics
 import ChangeRules
-import Identifiers
 import JSON
 package import ProcessEngine
 package import Records

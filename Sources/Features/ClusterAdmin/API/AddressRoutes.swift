@@ -1,6 +1,6 @@
+import Basics
 import Gateway
 import HTTPAPI
-import HTTPMessages
 import JSON
 
 /// How a client finds the other nodes (`docs/internals/networking.md`).

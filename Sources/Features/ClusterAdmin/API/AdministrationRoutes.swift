@@ -1,14 +1,13 @@
+import Alarms
 import AlarmsFeature
+import Basics
 import FeatureKit
 import Gateway
 import HTTPAPI
-import HTTPMessages
-import Health
-import Identifiers
 import JSON
 import Node
-import Outcomes
 import ProcessEngine
+import StateMachine
 
 /// The cluster's members and membership changes. Any node accepts a change, and the leader executes it.
 enum AdministrationRoutes {

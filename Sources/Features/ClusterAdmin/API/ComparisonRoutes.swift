@@ -1,8 +1,7 @@
+import Basics
 import Comparison
 import Gateway
 import HTTPAPI
-import HTTPMessages
-import Identifiers
 import JSON
 
 /// Compares the members' states row by row. The comparison runs in the background, and the client polls it.

@@ -1,9 +1,8 @@
+import Alarms
 import AlarmsFeature
+import Basics
 import Gateway
 import HTTPAPI
-import HTTPMessages
-import Health
-import Identifiers
 import JSON
 
 /// What follows from the verdict on health.

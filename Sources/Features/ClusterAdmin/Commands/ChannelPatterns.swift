@@ -1,9 +1,9 @@
+import Alarms
 import AlarmsFeature
 import Authentication
-import Health
 import JSON
 import ProcessKit
-import SettingLayers
+import SettingsFeature
 
 /// Finds the stored alarm channels with a pattern that this release refuses in new ones.
 enum ChannelPatterns {

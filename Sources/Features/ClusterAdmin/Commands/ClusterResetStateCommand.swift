@@ -1,8 +1,8 @@
 import CommandLineClient
 import CommandParsing
 import Foundation
-import Logs
 import Node
+import System
 
 struct ClusterResetStateCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(

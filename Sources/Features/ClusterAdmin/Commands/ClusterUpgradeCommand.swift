@@ -1,7 +1,7 @@
 import CommandLineClient
 import CommandParsing
+import DrillsFeature
 import JSON
-import RestartCommands
 import StateMachine
 
 struct ClusterUpgradeCommand: AsyncParsableCommand {

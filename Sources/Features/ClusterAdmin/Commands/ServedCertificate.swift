@@ -1,7 +1,7 @@
 import HTTPAPI
 import Node
 import ProcessKit
-import SettingLayers
+import SettingsFeature
 
 /// Finds the certificate with which a data folder's server serves clients, so that a new release can try it.
 enum ServedCertificate {

@@ -1,7 +1,7 @@
-package import Logs
 package import Node
 import StateMachine
 import Synchronization
+package import System
 
 /// What commands that open a data folder need from the executable, which alone knows all features.
 /// The parser creates commands without parameters, so the executable registers this before it runs one.

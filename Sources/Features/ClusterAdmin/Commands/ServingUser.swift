@@ -1,6 +1,6 @@
 import Glibc
-package import Logs
 import ProcessKit
+package import System
 
 /// Keeps a server that root starts from leaving files that the data folder's owner cannot open.
 package enum ServingUser {

@@ -3,8 +3,7 @@ import CommandParsing
 import Glibc
 import Node
 import ProcessKit
-import SelfRestart
-import SettingLayers
+import SettingsFeature
 import StateMachine
 import StateStore
 

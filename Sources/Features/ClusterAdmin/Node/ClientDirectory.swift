@@ -1,6 +1,6 @@
+import Basics
 import CommandLineClient
 import Gateway
-import Identifiers
 import Node
 import Records
 import Synchronization

@@ -1,6 +1,6 @@
+import Alarms
+import Basics
 import Gateway
-import Health
-import Identifiers
 
 /// The figures of the last six hours, as one node has seen them. Those of a member outlast its failure. Pure.
 struct FigureHistory: Sendable {

@@ -1,13 +1,13 @@
+import Alarms
 import AlarmsFeature
+import Basics
 import CommandLineClient
 import Gateway
 package import HTTPAPI
-import Health
-import Identifiers
 import Node
 import Records
 import Synchronization
-import Waiting
+import System
 
 /// Fills this node's `FigureHistory`.
 package final class FigureRecorder: Sendable {

@@ -2,10 +2,9 @@ import Alarms
 import AlarmsFeature
 import DrillsModel
 import Gateway
-import Health
-import Lifecycle
 package import Node
 import StateMachine
+import System
 
 /// Runs the node's `GrowthKeeper`, tells it of upgrades and drills, and announces the groups that it adds.
 package struct GrowthService: Service {

@@ -1,8 +1,8 @@
+import Basics
 import ConnectorKit
 import Connectors
 import Gateway
 import HTTPAPI
-import HTTPMessages
 import JSON
 import ProcessEngine
 import Runners

@@ -1,14 +1,14 @@
 import BPMNModel
 import BPMNParsing
+import Basics
 import ConnectorKit
 import Gateway
 package import HTTPAPI
-import Identifiers
-package import Logs
 package import OutboundHTTP
 import ProcessEngine
 import ProcessesFeature
 import Synchronization
+package import System
 
 /// What a node has read about connectors in deployed models. Definitions never change, so nothing here goes stale.
 package final class ConnectorModels: Sendable {

@@ -1,7 +1,7 @@
+import Basics
 import ConnectorKit
 import Gateway
 import HTTPAPI
-import HTTPMessages
 import StateMachine
 
 /// Camunda's webhook connector, under the path that its runtime uses. The model says how callers authenticate.

@@ -1,12 +1,12 @@
 import Authentication
+import Basics
 import Connectors
 import Gateway
 import HTTPAPI
-import Identifiers
-import Logs
 import OutboundHTTP
 import StateMachine
 import Synchronization
+import System
 
 /// The key sets that a node fetches for the `jwkUrl` of webhook connectors.
 final class KeySets: Sendable {

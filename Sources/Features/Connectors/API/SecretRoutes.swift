@@ -1,15 +1,13 @@
 package import Authentication
+import Basics
 package import Connectors
 import HTTPAPI
-import HTTPMessages
 import JSON
 import ProcessEngine
 import ProcessesFeature
 import Runners
 import RunnersFeature
 package import StateMachine
-
-@testable import ConnectorsCommands
 
 /// Secrets. No route here returns a value.
 enum SecretRoutes {

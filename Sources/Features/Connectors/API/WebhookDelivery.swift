@@ -1,11 +1,10 @@
 import BPMNModel
+import Basics
 import ConnectorKit
 import Connectors
 import FEEL
 import Gateway
 import HTTPAPI
-import HTTPMessages
-import Identifiers
 import JSON
 import JobKit
 import ProcessEngine

@@ -1,8 +1,8 @@
 import BPMNModel
+import Basics
 import ConnectorKit
 import Gateway
 import HTTPAPI
-import Identifiers
 import ProcessEngine
 import ProcessesFeature
 import Synchronization

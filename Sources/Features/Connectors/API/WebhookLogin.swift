@@ -1,11 +1,8 @@
 import Authentication
+import Basics
 import ConnectorKit
-import Encodings
 import Gateway
 import HTTPAPI
-import HTTPMessages
-import Hashing
-import Identifiers
 import JSON
 import JobKit
 import OutboundHTTP

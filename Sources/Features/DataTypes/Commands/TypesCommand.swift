@@ -1,9 +1,9 @@
+import Basics
 import CommandLineClient
 package import CommandParsing
 import JSON
 import JSONSchema
 import ProcessKit
-import TextFiles
 
 /// `types`: reads and tests data types. `deploy` deploys them.
 package struct TypesCommand: AsyncParsableCommand {

@@ -1,6 +1,5 @@
-import Encodings
+import Basics
 import HTTPAPI
-import HTTPMessages
 import ProcessEngine
 import ProcessesFeature
 

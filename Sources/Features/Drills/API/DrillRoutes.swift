@@ -1,8 +1,7 @@
+import Basics
 import DrillsModel
 import Gateway
 import HTTPAPI
-import HTTPMessages
-import Identifiers
 import JSON
 import StateMachine
 

@@ -1,13 +1,12 @@
+import Alarms
 import AlarmsFeature
+import Basics
+import CommandLineClient
 import DrillsModel
 import Gateway
 import HTTPAPI
-import HTTPMessages
-import Health
-import Identifiers
 import JSON
 import Node
-import SelfRestart
 import StateMachine
 
 /// The faults that a node does to itself for a drill.

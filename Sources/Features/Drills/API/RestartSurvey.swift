@@ -1,9 +1,9 @@
+import Alarms
 import AlarmsFeature
+import Basics
 import DrillsModel
 import Gateway
 import HTTPAPI
-import Health
-import Identifiers
 import Node
 import Runners
 import RunnersFeature

@@ -1,15 +1,11 @@
 import Alarms
 import AlarmsFeature
+import Basics
 import DrillsModel
 import Gateway
-import Health
-import Identifiers
-import Lifecycle
-package import Logs
 package import Node
-import Outcomes
 import StateMachine
-import Waiting
+package import System
 
 /// Sees to what a drill leaves behind, also one that has died: its alarm, and the way back from the standby site. Only
 /// the leader of group 0 acts, and every step may be repeated.

@@ -1,7 +1,7 @@
 import CommandParsing
 import FeatureKit
 import Glibc
-package import Logs
+package import System
 
 enum NodeFault: String, CaseIterable {
     /// The node ends at once, as if killed, and starts again after some seconds.

@@ -1,7 +1,7 @@
+import Alarms
 import AlarmsFeature
+import Basics
 import Gateway
-import Health
-import Identifiers
 import Node
 import Records
 import Synchronization

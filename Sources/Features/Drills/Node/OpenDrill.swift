@@ -1,7 +1,7 @@
+import Alarms
+import Basics
 import DrillsModel
 import Gateway
-import Health
-import Identifiers
 import StateMachine
 
 /// A drill or restart that is running, or whose effects are still to be seen to.

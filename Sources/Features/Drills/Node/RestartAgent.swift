@@ -1,19 +1,17 @@
 import Alarms
 import AlarmsFeature
+import Basics
 import CommandLineClient
 import DrillsModel
 import Foundation
 import Gateway
-import Health
-import Identifiers
 import Node
 import ProcessKit
 import Records
 import RunnersFeature
-import SelfRestart
 import StateMachine
 import Synchronization
-import Waiting
+import System
 
 /// What a restart in turn asks of a node.
 struct RestartQuestion: Codable, Sendable {

@@ -1,9 +1,7 @@
-import EventReading
+import Basics
 import EventStream
 import Gateway
 import HTTPAPI
-import HTTPMessages
-import Identifiers
 import JSON
 import StateMachine
 

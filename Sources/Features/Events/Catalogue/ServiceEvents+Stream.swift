@@ -1,5 +1,5 @@
+import Basics
 package import EventStream
-import Identifiers
 import JSON
 package import ProcessEngine
 import Records

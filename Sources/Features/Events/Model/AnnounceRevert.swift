@@ -1,4 +1,4 @@
-package import Identifiers
+package import Basics
 import JSON
 package import Records
 package import StateMachine

@@ -1,4 +1,4 @@
-package import Identifiers
+package import Basics
 package import Records
 
 /// How far one group's events have been read.

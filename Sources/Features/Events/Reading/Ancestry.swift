@@ -1,5 +1,5 @@
+import Basics
 package import EventStream
-import Identifiers
 
 /// The restores that led to this cluster.
 package struct Ancestry: Sendable {

@@ -1,6 +1,6 @@
+import Basics
 package import EventStream
 import HTTPAPI
-import Identifiers
 import JSON
 
 extension CloudEvent {

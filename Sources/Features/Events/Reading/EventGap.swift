@@ -1,6 +1,6 @@
+import Basics
 package import EventStream
 import HTTPAPI
-import Identifiers
 package import JSON
 import Node
 

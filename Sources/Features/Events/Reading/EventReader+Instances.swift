@@ -1,5 +1,5 @@
+package import Basics
 package import EventStream
-package import Identifiers
 import Node
 package import StateMachine
 

@@ -1,11 +1,10 @@
+import Basics
 package import EventStream
 import Gateway
-import Identifiers
 import Node
-import Outcomes
 import StateMachine
 import Synchronization
-import Waiting
+import System
 
 /// A reverted cluster has no batch from the period that it has lost, so times tell the histories apart
 /// (`docs/internals/events.md`).

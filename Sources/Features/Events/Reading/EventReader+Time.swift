@@ -1,5 +1,5 @@
+package import Basics
 package import EventStream
-package import Identifiers
 
 extension EventReader {
     /// Before the first event of that time or later that is still kept.

@@ -1,10 +1,10 @@
+package import Basics
 package import EventStream
 package import Gateway
-package import Identifiers
 package import Node
 import StateMachine
 import Synchronization
-import Waiting
+import System
 
 /// Events that follow a cursor.
 package struct EventBatch: Sendable {

@@ -1,5 +1,5 @@
+package import Basics
 package import HTTPAPI
-package import Identifiers
 
 /// Why events cannot be read.
 package enum EventStreamError: Error, Hashable, Sendable, CustomStringConvertible {

@@ -1,5 +1,5 @@
+import Basics
 import EventStream
-import Identifiers
 import ReplicaCore
 import StateMachine
 import StateStore

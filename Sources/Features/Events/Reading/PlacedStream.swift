@@ -1,7 +1,6 @@
-import ClusterState
+import Basics
 import ClusterTransport
 import EventStream
-import Identifiers
 import Networking
 import Node
 import ReplicaCore

@@ -1,6 +1,6 @@
+import Basics
 import Gateway
 import HTTPAPI
-import HTTPMessages
 import StateMachine
 
 /// Other clusters, which administrators reach through this node (`docs/internals/networking.md`).

@@ -1,6 +1,6 @@
 import JSON
 import OutboundHTTP
-import PEM
+import System
 
 /// Why something about the fleet was not done, in words for the operator.
 package enum FleetFailure: Error, Hashable {

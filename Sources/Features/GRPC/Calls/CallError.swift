@@ -1,5 +1,5 @@
+import Basics
 import HTTPAPI
-import HTTPMessages
 
 /// The status of a call that has failed.
 struct CallError: Error {

@@ -1,5 +1,5 @@
+import Basics
 import HTTPAPI
-import HTTPMessages
 import JSON
 
 /// One gRPC call, and its access to the REST routes. It is used only on the loop of its connection.

@@ -1,6 +1,5 @@
-import GRPCMessages
+import Basics
 import HTTPAPI
-import HTTPMessages
 import JSON
 import Protobuf
 

@@ -1,7 +1,5 @@
-import Encodings
+import Basics
 import Foundation
-import GRPCMessages
-import HTTPMessages
 import JSON
 import Protobuf
 

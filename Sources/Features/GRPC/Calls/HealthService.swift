@@ -1,4 +1,3 @@
-import GRPCMessages
 import Gateway
 import HTTPAPI
 

@@ -1,4 +1,3 @@
-import GRPCMessages
 import Protobuf
 
 /// A method that is served: how its request is decoded, and which function answers it.

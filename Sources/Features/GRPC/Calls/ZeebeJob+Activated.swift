@@ -1,6 +1,5 @@
-import GRPCMessages
+import Basics
 import HTTPAPI
-import Identifiers
 import ProcessEngine
 
 extension ZeebeJob {

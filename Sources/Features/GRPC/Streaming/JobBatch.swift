@@ -1,7 +1,6 @@
-import GRPCMessages
+import Basics
 import Gateway
 import HTTPAPI
-import HTTPMessages
 import JSON
 import ProcessEngine
 

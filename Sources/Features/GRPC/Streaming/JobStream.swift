@@ -1,4 +1,3 @@
-import GRPCMessages
 import HTTPAPI
 
 /// Pushes jobs to a worker, by long polls that this node makes for it. Flow control alone would let a client's buffers

@@ -1,5 +1,5 @@
+import Basics
 import HTTPAPI
-import HTTPMessages
 import ProcessEngine
 
 /// The credentials with which a node polls for a stream.

@@ -1,6 +1,6 @@
+import Basics
 import HTTPAPI
 import HTTPFraming
-import HTTPMessages
 import Networking
 
 /// Handles the stream of one call: collects its one request message, starts its task, and ends its waits when the

@@ -1,6 +1,6 @@
+import Basics
 import HTTPAPI
 import HTTPFraming
-import HTTPMessages
 import Networking
 
 /// Carries gRPC over the API's own HTTP/2 connections, so that the server's limits count them.

@@ -1,5 +1,4 @@
-import Compression
-import GRPCMessages
+import Basics
 import HTTPAPI
 
 /// The single message of a request, as it is received, within the server's limits on size and memory.

@@ -1,6 +1,6 @@
+import Basics
 import HTTPAPI
 import HTTPFraming
-import HTTPMessages
 import Networking
 
 /// Writes the response of one call. Headers go out with the first message, because clients retry a failed call only if

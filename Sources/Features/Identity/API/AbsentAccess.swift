@@ -1,5 +1,5 @@
 import Authentication
-import Identifiers
+import Basics
 package import Identity
 package import StateMachine
 

@@ -1,11 +1,10 @@
+import Basics
 import Gateway
 import HTTPAPI
-import Identifiers
 import Identity
-import Logs
-import Outcomes
 import StateMachine
 import Synchronization
+import System
 
 /// Collects this node's entries for the audit log, and sends them in batches (`docs/internals/security.md`).
 final class AuditWriter: Sendable {

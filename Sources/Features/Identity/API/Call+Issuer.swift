@@ -1,7 +1,7 @@
 import Authentication
+import Basics
 import Gateway
 package import HTTPAPI
-import Identifiers
 import Identity
 import JSON
 import StateMachine

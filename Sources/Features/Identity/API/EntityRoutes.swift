@@ -1,6 +1,6 @@
 import Authentication
+import Basics
 import HTTPAPI
-import HTTPMessages
 import Identity
 import JSON
 import StateMachine

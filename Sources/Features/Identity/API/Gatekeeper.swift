@@ -1,13 +1,11 @@
 package import Authentication
-import Encodings
+import Basics
 package import Gateway
 package import HTTPAPI
-import HTTPMessages
-import Identifiers
 import Identity
-package import Logs
 package import StateMachine
 import Synchronization
+package import System
 
 /// Authenticates and authorizes requests, and keeps the audit log. A server without login has none.
 package final class Gatekeeper: Gate {

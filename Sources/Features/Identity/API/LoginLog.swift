@@ -1,6 +1,6 @@
 import Authentication
 import HTTPAPI
-import Logs
+import System
 
 /// Tells administrators why a login has failed. The client is not told, so that it cannot learn which names exist.
 struct LoginLog: Sendable {

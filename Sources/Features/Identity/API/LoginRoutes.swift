@@ -1,8 +1,7 @@
 import Authentication
+import Basics
 import Gateway
 import HTTPAPI
-import HTTPMessages
-import Identifiers
 import Identity
 import JSON
 import StateMachine

@@ -1,12 +1,11 @@
 import Authentication
+import Basics
 import Gateway
 import HTTPAPI
-import Identifiers
 import Identity
-import Logs
-import Outcomes
 import StateMachine
 import Synchronization
+import System
 
 /// Keeps the records of the users of the directory and the identity provider up to date, and says whether the
 /// directory still has one of them.

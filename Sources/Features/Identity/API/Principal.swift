@@ -1,6 +1,6 @@
 import Authentication
+import Basics
 import HTTPAPI
-import Identifiers
 import Identity
 import StateMachine
 

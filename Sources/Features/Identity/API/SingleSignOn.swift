@@ -1,10 +1,8 @@
 import Authentication
-import Encodings
+import Basics
 import HTTPAPI
-import Hashing
-import Identifiers
 import JSON
-import Logs
+import System
 
 /// The console as a client of an OpenID Connect provider: the authorization code flow (OpenID Connect Core 1.0,
 /// section 3.1) with PKCE (RFC 7636).

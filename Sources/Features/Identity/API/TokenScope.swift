@@ -1,6 +1,5 @@
-import Encodings
+import Basics
 import HTTPAPI
-import HTTPMessages
 
 /// The operations that a scoped token may call, with its user's permissions.
 ///

@@ -1,5 +1,5 @@
+import Basics
 import Gateway
-import Identifiers
 import Identity
 package import Node
 import Records

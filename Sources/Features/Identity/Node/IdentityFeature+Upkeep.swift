@@ -2,10 +2,8 @@ import Alarms
 import AlarmsFeature
 import Authentication
 import Gateway
-import Health
-package import Logs
 package import Node
-import Waiting
+package import System
 
 extension IdentityFeature {
     /// Watches the directory, and acts for the node's machine and its runner, until the task is cancelled.

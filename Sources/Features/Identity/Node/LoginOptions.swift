@@ -5,8 +5,8 @@ import FeatureKit
 import Gateway
 import Glibc
 import Identity
-package import Logs
 package import Node
+package import System
 
 /// Whether clients have to log in, and how. All nodes of a cluster are given the same.
 package struct LoginOptions: ParsableArguments {

@@ -1,5 +1,5 @@
+import Basics
 import Gateway
-import Identifiers
 import Identity
 import Node
 import RaftCore

@@ -2,12 +2,9 @@ import Foundation
 import Gateway
 import HTTPAPI
 import Identity
-import IdentityCommands
-import Logs
 import Node
-import Outcomes
 import StateMachine
-import Waiting
+import System
 
 /// Carries out what `thalweg admin reset-password` leaves in the data folder.
 struct PasswordResets: Sendable {

@@ -1,14 +1,12 @@
 import Authentication
+import Basics
 import Gateway
 import Glibc
 import HTTPAPI
-import Identifiers
 import Identity
-import Logs
 import Node
-import Outcomes
 import StateMachine
-import Waiting
+import System
 
 /// Registers the token that the package has given to this machine's runner. The package cannot do that itself: it must
 /// leave the data folder empty, since the machine may yet join a cluster.

@@ -1,9 +1,9 @@
 import BPMNModel
+import Basics
 import Bundles
 import FEEL
 import Gateway
 import HTTPAPI
-import Identifiers
 import JSON
 import ProcessEngine
 import ProcessesFeature

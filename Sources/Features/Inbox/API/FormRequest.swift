@@ -1,7 +1,7 @@
+import Basics
 import FEEL
 import Forms
 import HTTPAPI
-import Identifiers
 import JSON
 import JSONSchema
 import ProcessEngine

@@ -1,9 +1,8 @@
+import Basics
 import Bundles
 import Forms
 import Gateway
 import HTTPAPI
-import HTTPMessages
-import Identifiers
 import JSON
 import ProcessEngine
 import ProcessesFeature

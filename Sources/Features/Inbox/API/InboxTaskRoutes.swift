@@ -1,8 +1,7 @@
+import Basics
 import Forms
 import Gateway
 import HTTPAPI
-import HTTPMessages
-import Identifiers
 import JSON
 import ProcessEngine
 import ProcessesFeature

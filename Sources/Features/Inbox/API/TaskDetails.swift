@@ -1,7 +1,7 @@
+import Basics
 import Forms
 import Gateway
 import HTTPAPI
-import Identifiers
 import JSON
 import ProcessEngine
 import ProcessesFeature

@@ -1,6 +1,6 @@
+import Basics
 import Gateway
 import HTTPAPI
-import HTTPMessages
 import Identity
 import IdentityFeature
 import Inbox

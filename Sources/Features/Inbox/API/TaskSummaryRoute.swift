@@ -1,8 +1,7 @@
 import BPMNParsing
+import Basics
 import Gateway
 import HTTPAPI
-import HTTPMessages
-import Identifiers
 import JSON
 import ProcessEngine
 import ProcessesFeature

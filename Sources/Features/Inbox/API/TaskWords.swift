@@ -1,4 +1,4 @@
-import Encodings
+import Basics
 import TimeZones
 
 /// The words of a search for tasks. People type numbers and dates as the list shows them, not as they are stored.

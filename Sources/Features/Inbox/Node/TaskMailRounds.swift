@@ -1,17 +1,17 @@
-import EventReading
+import Basics
 import EventStream
+import EventsFeature
 import Gateway
 import HTTPAPI
-import Identifiers
 import Identity
 import IdentityFeature
 import Inbox
 import JSON
-import Logs
 import Node
-import Outcomes
 import ProcessEngine
 import ProcessesFeature
+import StateMachine
+import System
 
 /// Each round finds the tasks that have become new or overdue, and starts a run of the mail bundle for each digest.
 struct TaskMailRounds {

@@ -1,16 +1,15 @@
 import Alarms
 import AlarmsFeature
-import EventReading
+import Basics
+import EventsFeature
 import Gateway
-import Health
-import Identifiers
 import IdentityFeature
 import Inbox
-import Logs
 import Node
 import Records
 import StateMachine
 import Synchronization
+import System
 
 /// Tells people of their tasks, while this node leads group 1 and somebody wishes it (`docs/internals/console.md`).
 final class TaskMailer: NodeService {

@@ -1,9 +1,8 @@
+import Basics
 import HTTPAPI
-import HTTPMessages
 import JSON
 import LakeFeature
 import LakeTables
-import Parquet
 import StateMachine
 
 /// Streams the lake's rows that an event log is made of, as JSON lines. The client groups them by instance, so that an

@@ -1,6 +1,5 @@
+import Basics
 import HTTPAPI
-import HTTPMessages
-import Identifiers
 import Insight
 import JSON
 import ProcessEngine

@@ -1,9 +1,8 @@
-import EventReading
+import Basics
 import EventStream
+import EventsFeature
 import Gateway
 import HTTPAPI
-import HTTPMessages
-import Identifiers
 import Identity
 import JSON
 import ProcessEngine

@@ -1,9 +1,7 @@
+import Basics
 import HTTPAPI
-import HTTPMessages
 import ProcessEngine
 import ProcessesFeature
-
-@testable import JobLimitsCommands
 
 /// Sets limits, and shows how much of each is used (docs/guides/runners.md).
 enum JobLimitRoutes {

@@ -1,15 +1,14 @@
 import Authentication
+import Basics
 import Gateway
 import HTTPAPI
-import HTTPMessages
-import Identifiers
 import JSON
 import KeyRotation
-import Logs
 import Node
 import SettingsFeature
-import SetupKeys
+import SetupFeature
 import StateMachine
+import System
 
 /// One rotation of the secrets key. No node encrypts with the new key before all can decrypt with it, and none forgets
 /// an old key, so it can be interrupted at any point.

@@ -1,5 +1,5 @@
+import Basics
 import Connectors
-import Identifiers
 import Records
 import Runners
 import Schedules

@@ -1,12 +1,11 @@
 import Authentication
+import Basics
 import ClusterCertificates
 import Foundation
 import Gateway
-import Identifiers
 import Node
 import Records
 import SetupFeature
-import SetupKeys
 import Synchronization
 
 /// One step of a rotation on one node. Keys go only to the address that the sender has dialled, and never come back.

@@ -1,9 +1,8 @@
 import CommandLineClient
 import CommandParsing
-import EventLogs
 import Glibc
 import JSON
-import ObjectsCommands
+import ObjectsFeature
 import ProcessKit
 import Synchronization
 

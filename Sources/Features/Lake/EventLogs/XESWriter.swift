@@ -1,4 +1,4 @@
-import Encodings
+import Basics
 
 /// Writes an event log in XES (IEEE 1849-2016): a trace for each instance.
 struct XESWriter: EventLogWriter {

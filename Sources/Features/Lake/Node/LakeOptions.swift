@@ -1,7 +1,7 @@
+import Basics
 import CommandParsing
 import FeatureKit
 import FileStores
-import Identifiers
 import LakeTables
 import Node
 import ProcessKit

@@ -1,15 +1,15 @@
-import EventReading
+import Basics
 import EventStream
+import EventsFeature
 import FileStores
-import Identifiers
 import JSON
 import LakeTables
-import Logs
 import Node
 import ProcessKit
 import ReplicaCore
 import StateMachine
 import Synchronization
+import System
 
 /// Moves events into the lake and executes orders, for as long as this node leads.
 ///

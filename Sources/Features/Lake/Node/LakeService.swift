@@ -1,18 +1,17 @@
 import Alarms
 import AlarmsFeature
-import EventReading
+import Basics
 import EventStream
+import EventsFeature
 import FileStores
 import Gateway
 import HTTPAPI
-import Health
-import Identifiers
 import JSON
 import LakeTables
 import Node
 import ProcessKit
 import Synchronization
-import Waiting
+import System
 
 /// Runs the lake's writer while this node leads group 0, forwards orders to it, and raises the lake's alarm.
 final class LakeService: NodeService {

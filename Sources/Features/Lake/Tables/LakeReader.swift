@@ -1,9 +1,7 @@
-package import DeltaLog
 import Dispatch
 package import FileStores
 import HTTPAPI
 import JSON
-package import Parquet
 
 /// Reads the tables of a lake, on any node or without one.
 package struct LakeReader: Sendable {

@@ -1,5 +1,3 @@
-package import Parquet
-
 /// The tables of the lake (docs/reference/lake-tables.md). Columns are only ever added.
 package enum LakeTable: String, CaseIterable, Sendable {
     case instances, elements, jobs, tasks, incidents, variables, decisions, events

@@ -1,6 +1,5 @@
+import Basics
 package import EventStream
-import Identifiers
-package import Parquet
 import StateMachine
 
 /// Turns events into rows. Each row comes from one event, so no state has to survive a restart.

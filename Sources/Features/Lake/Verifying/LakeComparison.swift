@@ -1,11 +1,9 @@
-import DeltaLog
-import EventReading
+import Basics
 import EventStream
+import EventsFeature
 import HTTPAPI
-import Identifiers
 import JSON
 import LakeTables
-import Parquet
 
 /// Reads every row of the lake, compares those that the history still has events for, and can repair the difference.
 ///

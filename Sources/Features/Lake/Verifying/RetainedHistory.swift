@@ -1,7 +1,7 @@
-import EventReading
+import Basics
 import EventStream
+import EventsFeature
 import FileStores
-import Identifiers
 import LakeTables
 
 /// The events that the history still has and the lake should have, day by day.

@@ -1,9 +1,7 @@
-import DeltaLog
+import Basics
 import EventStream
-import Identifiers
 import JSON
 import LakeTables
-import Parquet
 
 /// What a comparison has found in one table.
 struct TableFindings {

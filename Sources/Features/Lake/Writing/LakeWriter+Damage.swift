@@ -1,8 +1,6 @@
-import DeltaLog
 import FileStores
 import JSON
 import LakeTables
-import Parquet
 
 /// Tables that other programs cannot open, or that do not fit the journal. Nothing is written until they are repaired.
 struct DamagedTables: Error, CustomStringConvertible {

@@ -1,9 +1,7 @@
-import DeltaLog
+import Basics
 import EventStream
-import Identifiers
 import JSON
 import LakeTables
-import Parquet
 
 extension LakeWriter {
     /// Continues at another cursor, and moves the rows of a period that a restore has lost to the tables for those.

@@ -1,8 +1,6 @@
-import DeltaLog
 import FileStores
 import JSON
 import LakeTables
-import Parquet
 import ProcessKit
 
 // Compaction, erasure and retention, which all replace files. None may run while rows wait for their commit.

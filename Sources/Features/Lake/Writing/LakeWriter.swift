@@ -1,10 +1,8 @@
-import DeltaLog
 import EventStream
 import FileStores
 import HTTPAPI
 import JSON
 import LakeTables
-import Parquet
 import ProcessKit
 
 /// Adds events to the tables, each exactly once.

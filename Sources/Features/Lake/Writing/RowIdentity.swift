@@ -1,6 +1,6 @@
+import Basics
 import EventStream
-import Identifiers
-import Parquet
+import LakeTables
 import StateMachine
 
 /// Finds the event that a row was made from. Rows of release 0.2.0 have no `group_id` and `sequence`.

@@ -1,7 +1,6 @@
-import Encodings
+import Basics
 import Gateway
 package import HTTPAPI
-import HTTPMessages
 import JSON
 package import Objects
 package import StateMachine

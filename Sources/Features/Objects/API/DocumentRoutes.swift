@@ -1,9 +1,7 @@
 import Authentication
+import Basics
 import Gateway
 import HTTPAPI
-import HTTPMessages
-import Hashing
-import Identifiers
 import Identity
 import IdentityFeature
 import JSON

@@ -1,5 +1,5 @@
 import Authentication
-import Encodings
+import Basics
 import Gateway
 package import HTTPAPI
 import JSON

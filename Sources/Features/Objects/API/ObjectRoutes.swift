@@ -1,7 +1,6 @@
+import Basics
 import Gateway
 package import HTTPAPI
-import HTTPMessages
-import Identifiers
 import JSON
 package import Objects
 import StateMachine

@@ -1,5 +1,5 @@
 import Authentication
-import Encodings
+import Basics
 import Gateway
 import HTTPAPI
 import JSON

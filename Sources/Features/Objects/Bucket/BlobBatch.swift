@@ -1,8 +1,7 @@
+import Basics
 import Gateway
-import Identifiers
 import Node
 import Objects
-import Outcomes
 import StateMachine
 
 /// One request's share of moving or verifying the content of all objects. It ends with the first object that is

@@ -1,15 +1,13 @@
 import Alarms
 import AlarmsFeature
+import Basics
 import Gateway
-import Health
-import Identifiers
-import Logs
 import Node
 import Objects
 import Records
 import StateMachine
 import Synchronization
-import Waiting
+import System
 
 /// Watches the bucket from every node. The leader of the objects' group also deletes the chunks that nobody needs any
 /// more, and notices those that are missing (`docs/internals/objects.md`).

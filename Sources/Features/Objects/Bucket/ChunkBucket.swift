@@ -1,6 +1,5 @@
+import Basics
 import FileStores
-import Hashing
-import Identifiers
 import Node
 import Objects
 

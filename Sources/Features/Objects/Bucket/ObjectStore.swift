@@ -1,10 +1,10 @@
+import Basics
 import Gateway
-import Identifiers
-import Logs
 import Node
 import Objects
 import StateMachine
 import Synchronization
+import System
 
 /// This node's use of `--object-store`. A node without the option has one too, to say what it cannot do.
 final class ObjectStore: Sendable {

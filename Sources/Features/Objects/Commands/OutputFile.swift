@@ -1,7 +1,7 @@
 import CommandLineClient
 import Glibc
 import ProcessKit
-import StorageFiles
+import System
 
 /// A file that the user has named for content. Unlike the files of jobs, it may be a link, a pipe or a device.
 package enum OutputFile {

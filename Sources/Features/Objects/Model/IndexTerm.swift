@@ -1,4 +1,4 @@
-import Hashing
+import Basics
 package import JSON
 
 /// A field of a JSON value as an index keeps it: a text whose bytes are in the order of the values

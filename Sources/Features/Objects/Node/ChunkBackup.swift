@@ -1,13 +1,13 @@
+import Basics
 import Dispatch
 import Gateway
-import Identifiers
-import Logs
 import Node
 import Objects
 import Records
 import StateMachine
 import StateStore
 import Synchronization
+import System
 
 /// The chunks of objects, as a part of backups.
 struct ChunkContent: BackupContent {

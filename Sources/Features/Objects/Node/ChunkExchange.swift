@@ -1,6 +1,6 @@
+import Basics
 import ClusterTransport
 import Gateway
-import Identifiers
 import Node
 import Objects
 import RaftCore

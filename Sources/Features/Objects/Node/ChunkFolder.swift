@@ -1,7 +1,7 @@
 import Glibc
 import Node
 import Objects
-import StorageFiles
+import System
 
 /// Chunks as files, in a data folder. All calls block.
 ///

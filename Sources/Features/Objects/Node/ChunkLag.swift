@@ -1,11 +1,10 @@
 import Alarms
 import AlarmsFeature
-import Health
-import Identifiers
+import Basics
 import Node
 import Objects
 import Synchronization
-import Waiting
+import System
 
 /// The chunks that this node should have and has not yet, and since when. They travel beside the log, so a node can
 /// have every entry and still be far behind.

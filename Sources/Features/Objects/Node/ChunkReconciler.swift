@@ -1,11 +1,10 @@
+import Basics
 import Gateway
-import Identifiers
-import Logs
 import Node
 import Objects
 import StateMachine
 import Synchronization
-import Waiting
+import System
 
 /// Ensures that this node has intact copies of the chunks that it should have, and no others. It keeps no state between
 /// rounds, so a missed upload, a snapshot, a new disk and a damaged file are all repaired in the same way.

@@ -1,8 +1,7 @@
+import Basics
 import Gateway
-import Identifiers
 import Node
 import Objects
-import Outcomes
 import Records
 import StateMachine
 

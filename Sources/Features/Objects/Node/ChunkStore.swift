@@ -1,10 +1,10 @@
 import Gateway
-import Logs
 import Networking
 import Node
 import Objects
 import StateMachine
 import Synchronization
+import System
 
 /// This node's chunks, and what is known of them. Calls that touch the disk block.
 final class ChunkStore: Sendable {

@@ -1,10 +1,9 @@
+import Basics
 import CommandLineClient
 package import Gateway
 import Glibc
 import HTTPAPI
-import Identifiers
 package import Objects
-import Outcomes
 import ProcessKit
 import StateMachine
 

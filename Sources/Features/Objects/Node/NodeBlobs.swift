@@ -1,11 +1,10 @@
+import Basics
 import Gateway
-import Identifiers
 import Node
 import Objects
-import Outcomes
 import StateMachine
 import Synchronization
-import Waiting
+import System
 
 /// Stores and reads the content of large objects for clients.
 struct NodeBlobs: BlobGateway {

@@ -1,7 +1,7 @@
 import AlarmsFeature
+import Basics
 import ClusterTransport
 import Gateway
-import Identifiers
 package import Node
 import Synchronization
 

@@ -1,6 +1,6 @@
+import Basics
 import Gateway
 import HTTPAPI
-import Identifiers
 import JSON
 import Plugins
 import StateMachine

@@ -1,11 +1,9 @@
+import Basics
 import CPluginKit
-import Encodings
 import HTTPAPI
-import HTTPMessages
 import JSON
+import JobSchema
 import PluginHost
-import PluginManifest
-import PluginStore
 
 /// The console pages of plug-ins. The console fetches a page as data and hands it to an empty sandboxed frame, so a
 /// plug-in's markup is never served as a document of this origin.

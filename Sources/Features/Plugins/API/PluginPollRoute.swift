@@ -1,9 +1,8 @@
+import Basics
 import Gateway
 import HTTPAPI
-import HTTPMessages
 import JSON
-import PluginManifest
-import PluginStore
+import JobSchema
 import Plugins
 import StateMachine
 

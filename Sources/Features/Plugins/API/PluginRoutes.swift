@@ -1,11 +1,10 @@
+import Basics
 import Gateway
 import HTTPAPI
-import HTTPMessages
 import JSON
+import JobSchema
 import ObjectsFeature
 import PluginHost
-import PluginManifest
-import PluginStore
 import Plugins
 import StateMachine
 

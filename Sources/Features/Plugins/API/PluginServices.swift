@@ -1,6 +1,5 @@
+import JobSchema
 import PluginHost
-import PluginManifest
-import PluginStore
 import Synchronization
 
 /// What the routes for plug-ins need of a server.

@@ -4,7 +4,6 @@ package import CommandParsing
 import JSON
 import JobSchema
 import PluginHost
-import PluginManifest
 
 package struct ElementTemplatesCommand: AsyncParsableCommand {
     package static let configuration = CommandConfiguration(

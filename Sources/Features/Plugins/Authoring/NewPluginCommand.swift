@@ -2,8 +2,8 @@ import CommandLineClient
 package import CommandParsing
 import Foundation
 import JSON
+import JobSchema
 import PluginHost
-import PluginManifest
 
 package struct NewPluginCommand: ParsableCommand {
     package static let configuration = CommandConfiguration(

@@ -1,8 +1,8 @@
 import CommandLineClient
 package import CommandParsing
 import JSON
+import JobSchema
 import PluginHost
-import PluginManifest
 
 package struct PackPluginCommand: ParsableCommand {
     package static let configuration = CommandConfiguration(

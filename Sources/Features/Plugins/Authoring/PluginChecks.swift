@@ -1,8 +1,8 @@
 import CommandLineClient
 import JSON
 import JobKit
+import JobSchema
 import PluginHost
-import PluginManifest
 import TimeZones
 
 /// Starts a plug-in, checks that it follows the protocol and its manifest, and runs its test cases.

@@ -2,7 +2,6 @@ import CommandLineClient
 package import CommandParsing
 import Glibc
 import JSON
-import PluginAuthoring
 import PluginHost
 import ProcessKit
 

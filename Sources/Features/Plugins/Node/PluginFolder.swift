@@ -1,13 +1,11 @@
+import Basics
 import Glibc
 import HTTPAPI
-import HTTPMessages
-import Lifecycle
-import Logs
 import PluginHost
-import PluginStore
 import Plugins
 import ProcessKit
 import StateMachine
+import System
 
 /// Installs what is placed in `--plugins`. It polls once a second, because network folders announce no changes.
 struct PluginFolder: Service {

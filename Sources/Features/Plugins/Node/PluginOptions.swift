@@ -1,10 +1,9 @@
 import CommandParsing
 import Glibc
 package import HTTPAPI
-package import Lifecycle
-package import Logs
 import PluginHost
 import ProcessKit
+package import System
 
 /// Where this node looks for plug-ins, and whose signatures it requires.
 package struct PluginOptions: ParsableArguments, Sendable {

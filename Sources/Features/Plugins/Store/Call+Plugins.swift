@@ -1,10 +1,10 @@
 import Authentication
 import Gateway
 package import HTTPAPI
+package import JobSchema
 import Objects
 package import ObjectsFeature
 package import PluginHost
-package import PluginManifest
 package import Plugins
 import StateMachine
 import Synchronization

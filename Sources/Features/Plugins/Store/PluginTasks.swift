@@ -2,7 +2,7 @@ import BPMNModel
 import BPMNParsing
 import FEEL
 import JSON
-package import PluginManifest
+package import JobSchema
 import Rows
 
 /// Checks the tasks of a drawn model that use jobs of plug-ins. Bundles are checked by their compiler.

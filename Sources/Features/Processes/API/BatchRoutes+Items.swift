@@ -1,6 +1,6 @@
+import Basics
 import Gateway
 import HTTPAPI
-import HTTPMessages
 import ProcessEngine
 
 /// Finds the items of an operation, and writes them to the log.

@@ -1,9 +1,7 @@
+import Basics
 package import HTTPAPI
-import HTTPMessages
 import JSON
 package import ProcessEngine
-import ProcessesCommands
-import TextFiles
 
 /// Replaces the bundles in a deployment with their models, and finds the warnings of all its files.
 package typealias DeploymentCompiler =

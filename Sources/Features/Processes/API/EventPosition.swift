@@ -1,4 +1,4 @@
-import Identifiers
+import Basics
 
 /// A client's position in the stream, as an event id: a prefix of the cluster's id, then a log index for each group,
 /// like `3f9a21c0.1-520.2-33`. Indexes are the same on every node, so any node can resume the stream.

@@ -1,6 +1,6 @@
+import Basics
 import Gateway
 import HTTPAPI
-import HTTPMessages
 import ProcessEngine
 
 /// Server-sent events that say which instances have changed (docs/reference/events.md).

@@ -4,7 +4,6 @@ import HTTPAPI
 import JSON
 import JSONSchema
 import ProcessEngine
-import ProcessesCommands
 
 extension Call {
     private static let reviews = SlowWorkQueue("reviews", limit: 64)

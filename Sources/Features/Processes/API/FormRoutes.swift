@@ -1,7 +1,7 @@
 import BPMNModel
+import Basics
 import Gateway
 package import HTTPAPI
-import HTTPMessages
 import JSON
 package import JSONSchema
 package import ProcessEngine

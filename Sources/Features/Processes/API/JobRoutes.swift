@@ -1,10 +1,9 @@
+import Basics
 import Gateway
 import HTTPAPI
-import HTTPMessages
-import Identifiers
 import JSON
-import Outcomes
 import ProcessEngine
+import StateMachine
 
 /// Jobs and their worker API.
 enum JobRoutes {

@@ -1,7 +1,6 @@
+import Basics
 import Gateway
 import HTTPAPI
-import HTTPMessages
-import Identifiers
 import JSON
 import ProcessEngine
 

@@ -1,8 +1,8 @@
 import BPMNParsing
+import Basics
 import FEELChecking
 import Gateway
 import HTTPAPI
-import HTTPMessages
 import JSON
 import ProcessEngine
 

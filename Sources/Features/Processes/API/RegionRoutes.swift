@@ -1,5 +1,5 @@
+import Basics
 import HTTPAPI
-import HTTPMessages
 import ProcessEngine
 
 /// Regions, and the locks on variables that they and the steps around them hold or wait for.

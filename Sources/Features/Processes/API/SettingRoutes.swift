@@ -1,6 +1,6 @@
+import Basics
 import Gateway
 import HTTPAPI
-import HTTPMessages
 import JSON
 import ProcessEngine
 

@@ -1,5 +1,5 @@
+import Basics
 package import HTTPAPI
-import HTTPMessages
 import ProcessEngine
 
 /// Changes of a running instance's state that are recorded with their author and reason.

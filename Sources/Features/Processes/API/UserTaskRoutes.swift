@@ -1,6 +1,6 @@
+import Basics
 import Gateway
 package import HTTPAPI
-import HTTPMessages
 package import ProcessEngine
 
 enum UserTaskRoutes {

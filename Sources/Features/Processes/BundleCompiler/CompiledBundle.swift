@@ -3,7 +3,6 @@ package import BPMNParsing
 package import FEELChecking
 package import JSON
 package import JobSchema
-package import PluginManifest
 
 /// A bundle as the BPMN model that is deployed for it. The same file always gives the same bytes. They contain the
 /// file, and they are all that is stored: a later compiler cannot change what was deployed

@@ -2,7 +2,6 @@ package import CommandLineClient
 package import CommandParsing
 import JSON
 import JSONSchema
-import ResourceFiles
 
 package struct DeployCommand: AsyncParsableCommand {
     package static let configuration = CommandConfiguration(

@@ -10,7 +10,6 @@ import Forms
 import Glibc
 import JSON
 import JobSchema
-import ResourceFiles
 
 /// What `check` says about one file.
 struct FileReport {

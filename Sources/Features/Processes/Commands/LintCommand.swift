@@ -6,7 +6,6 @@ import CommandLineClient
 package import CommandParsing
 import DMN
 import JSON
-import ResourceFiles
 
 package struct LintCommand: ParsableCommand {
     package static let configuration = CommandConfiguration(

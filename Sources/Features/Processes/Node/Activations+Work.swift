@@ -1,5 +1,5 @@
+package import Basics
 package import Gateway
-package import Identifiers
 package import ProcessEngine
 
 extension Command.ActivateJobs: WorkRequest {

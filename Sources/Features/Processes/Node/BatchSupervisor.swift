@@ -1,12 +1,12 @@
+import Basics
 import Gateway
 import HTTPAPI
-import Identifiers
-import Logs
 import Node
-import Outcomes
 import ProcessEngine
 import Records
+import StateMachine
 import Synchronization
+import System
 
 /// Cancels a batch operation whose creator has lost the permission for it. Its group knows nothing of identities, so
 /// the node that leads that group looks.

@@ -1,4 +1,4 @@
-import Identifiers
+import Basics
 import ProcessEngine
 
 /// Derives from events which instances of which processes have changed.

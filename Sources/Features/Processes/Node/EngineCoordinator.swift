@@ -1,9 +1,9 @@
 import BackupCore
-import Identifiers
+import Basics
 import Node
-import Outcomes
 import ProcessEngine
 import Records
+import StateMachine
 
 /// The engine's part in spreading instances over several groups.
 struct EngineCoordinator: GroupCoordinator {

@@ -1,5 +1,5 @@
+import Basics
 import Gateway
-import Identifiers
 import Node
 import Records
 import StateMachine

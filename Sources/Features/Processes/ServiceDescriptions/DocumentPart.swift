@@ -1,6 +1,6 @@
 import BPMNModel
+import Basics
 import JSON
-import Suggestions
 
 /// What is wrong with a service description or with a broker's answer.
 package struct ServiceFault: Error, CustomStringConvertible {

@@ -1,8 +1,7 @@
+import Basics
 import Gateway
 import HTTPAPI
-import HTTPMessages
 import ProcessEngine
-import ProcessesCommands
 import ProcessesFeature
 
 /// A reason against a deployment or a deletion.

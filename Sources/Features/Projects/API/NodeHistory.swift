@@ -1,13 +1,12 @@
+import Basics
 import CommandLineClient
-import EventReading
 import EventStream
+import EventsFeature
 import Gateway
 import HTTPAPI
-import Identifiers
 import JSON
 import ProcessEngine
 import ProcessesFeature
-import ProjectTesting
 import StateMachine
 
 /// Reads histories on a node, with the caller's permissions.

@@ -4,7 +4,6 @@ import Gateway
 import HTTPAPI
 import JSON
 import ProcessEngine
-import ProcessesCommands
 import ProcessesFeature
 
 /// A start event takes only the messages that are published after it was opened. So a buffered message is lost if the

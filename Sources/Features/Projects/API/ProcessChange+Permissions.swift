@@ -6,7 +6,7 @@ import Identity
 import IdentityFeature
 import JSON
 import ProcessEngine
-import ProcessesCommands
+import ProcessesFeature
 import Runners
 import StateMachine
 

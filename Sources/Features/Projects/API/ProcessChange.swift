@@ -4,7 +4,6 @@ import ConnectorKit
 import Gateway
 import HTTPAPI
 import ProcessEngine
-import ProcessesCommands
 import ProcessesFeature
 
 /// A model that is about to be the latest version of its process.

@@ -1,13 +1,11 @@
-import EventReading
+import Basics
+import EventsFeature
 import Gateway
 import HTTPAPI
-import HTTPMessages
 import JSON
 import ProcessEngine
 import ProcessesFeature
 import StateMachine
-
-@testable import ProjectTesting
 
 /// What files would have done to the instances that have finished. The node replays them, because it has their events
 /// at hand, and so that the editor and `apply` show the same.

@@ -3,7 +3,6 @@ import Gateway
 import HTTPAPI
 import JSONSchema
 import ProcessEngine
-import ProcessesCommands
 import ProcessesFeature
 
 /// Finds the running instances that may still come to a process, form, decision or file, also through their calls.

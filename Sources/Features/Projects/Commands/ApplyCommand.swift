@@ -1,11 +1,11 @@
 import CommandLineClient
 package import CommandParsing
-import DataTypesCommands
+import DataTypesFeature
 import JSON
 import JSONSchema
 import ProcessEngine
 import ProcessKit
-import ProcessesCommands
+import ProcessesFeature
 import StateMachine
 
 package struct ApplyCommand: AsyncParsableCommand {

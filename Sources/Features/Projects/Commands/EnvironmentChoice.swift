@@ -1,6 +1,5 @@
 import CommandLineClient
 import JSON
-import ProjectTesting
 
 /// Keeps a forgotten `--env` from putting the defaults over an environment's values.
 struct EnvironmentChoice {

@@ -1,5 +1,5 @@
+import Basics
 import CommandLineClient
-import Hashing
 import JSON
 
 /// What a project has, and what `apply` has made for it and so may prune. It is kept in the tenant as the deployed file

@@ -1,7 +1,6 @@
 import CommandLineClient
 import CommandParsing
 import JSON
-import ProjectTesting
 
 /// Chooses the values of a project's placeholders.
 struct EnvironmentOptions: ParsableArguments {

@@ -1,7 +1,7 @@
 import BPMNModel
 import BPMNParsing
 import ProcessEngine
-import ProcessesCommands
+import ProcessesFeature
 
 extension Plan {
     /// About the processes, decisions and forms that the project's models name, and that neither it nor the tenant has.

@@ -2,7 +2,6 @@ import CommandLineClient
 import CommandParsing
 import JSON
 import ProcessEngine
-import ProjectTesting
 
 /// What `apply` may do beyond creating and updating.
 struct PlanOptions: ParsableArguments {

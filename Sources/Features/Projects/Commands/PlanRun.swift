@@ -1,7 +1,7 @@
 import CommandLineClient
 import JSON
 import ProcessEngine
-import ProcessesCommands
+import ProcessesFeature
 
 /// Carries out a plan. The ledger names everything before it is made, so an interruption leaves nothing that could not
 /// be pruned.

@@ -1,12 +1,11 @@
+import Basics
 import CommandLineClient
 import FEELChecking
 import Foundation
 import JSON
 import ProcessEngine
 import ProcessKit
-import ProcessesCommands
-import ProjectTesting
-import Suggestions
+import ProcessesFeature
 
 /// A folder with resources, settings and tests (docs/reference/projects.md). Paths are relative to it.
 struct Project {

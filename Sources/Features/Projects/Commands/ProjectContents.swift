@@ -5,7 +5,6 @@ import Bundles
 import CommandLineClient
 import DMN
 import ProcessEngine
-import ResourceFiles
 
 /// All that a project has, with the values of one environment.
 struct ProjectContents {

@@ -2,7 +2,6 @@ import CommandLineClient
 import Foundation
 import JSON
 import ProcessKit
-import ProjectTesting
 
 /// The files of a project's folder, by what they are. Paths are relative to it.
 struct ProjectFiles {

@@ -1,7 +1,6 @@
 import CommandLineClient
 import JSON
 import ProcessEngine
-import ProjectTesting
 
 /// Decides which of the things that a project has made, and no longer has, can go.
 struct Pruning {

@@ -2,7 +2,6 @@ import CommandLineClient
 import CommandParsing
 import JSON
 import ProcessKit
-import ProjectTesting
 
 struct RecordCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(

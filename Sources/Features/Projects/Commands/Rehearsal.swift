@@ -1,9 +1,8 @@
 import BPMNModel
+import Basics
 import Changes
-import ClusterState
 import CommandLineClient
 import Foundation
-import Identifiers
 import JSON
 import JSONSchema
 import Objects
@@ -12,6 +11,7 @@ import ProcessesFeature
 import Records
 import Runners
 import Schedules
+import StateMachine
 import StateStore
 import Subscriptions
 import TimeZones

@@ -3,8 +3,6 @@ import CommandParsing
 import JSON
 import ProcessEngine
 
-@testable import ProjectTesting
-
 /// Has the server replay finished instances against a plan, and words its report.
 struct RehearsalOptions: ParsableArguments {
     @Flag(

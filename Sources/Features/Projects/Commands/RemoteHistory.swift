@@ -1,6 +1,5 @@
 import CommandLineClient
 import JSON
-import ProjectTesting
 
 /// Reads histories through the public API.
 struct RemoteHistory: HistorySource {

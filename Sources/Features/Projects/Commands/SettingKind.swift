@@ -1,8 +1,7 @@
 import CommandLineClient
 import JSON
-import JobLimitsCommands
+import JobLimitsFeature
 import ProcessEngine
-import ProjectTesting
 import Schedules
 import Subscriptions
 

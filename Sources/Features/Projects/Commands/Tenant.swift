@@ -1,6 +1,6 @@
+import Basics
 import Bundles
 import CommandLineClient
-import Identifiers
 import JSON
 import ProcessKit
 import Records

@@ -2,8 +2,7 @@ import CommandLineClient
 package import CommandParsing
 import JSON
 import ProcessKit
-import ProcessesCommands
-import ProjectTesting
+import ProcessesFeature
 
 package struct TestCommand: AsyncParsableCommand {
     package static let configuration = CommandConfiguration(

@@ -1,6 +1,5 @@
 import CommandLineClient
 import JSON
-import ProjectTesting
 
 /// The outcome of one test, or a file that could not be read.
 struct TestResult {

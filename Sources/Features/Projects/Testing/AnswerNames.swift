@@ -1,7 +1,7 @@
 import BPMNModel
+import Basics
 import JSON
 import ProcessEngine
-import Suggestions
 
 /// The names under which a test of a project can give answers. Another name is a mistake, by which the case under test
 /// would never happen.

@@ -1,7 +1,7 @@
 import BPMNModel
+import Basics
 import CommandLineClient
 import DMN
-import Identifiers
 import JSON
 import ProcessEngine
 import Records

@@ -1,6 +1,6 @@
 import BPMNParsing
+import Basics
 import CommandLineClient
-import Encodings
 import JSON
 import XMLReading
 

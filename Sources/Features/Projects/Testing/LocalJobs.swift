@@ -1,7 +1,7 @@
+import Basics
 import BuiltInJobs
 import DMN
 import Foundation
-import Identifiers
 package import JSON
 import JSONSchema
 import JobKit

@@ -1,12 +1,12 @@
 import BPMNModel
+import Basics
 import Changes
-import ClusterState
 import FEEL
-import Identifiers
 import JSON
 import ProcessEngine
 import ProcessesFeature
 import Records
+import StateMachine
 import StateStore
 import Synchronization
 import TimeZones

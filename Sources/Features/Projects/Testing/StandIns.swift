@@ -1,7 +1,7 @@
 import BPMNModel
+import Basics
 import CommandLineClient
 import DMN
-import Encodings
 import JSON
 import ProcessEngine
 

@@ -1,7 +1,7 @@
 import BPMNModel
+import Basics
 import CommandLineClient
 import DMN
-import Identifiers
 package import JSON
 package import ProcessEngine
 

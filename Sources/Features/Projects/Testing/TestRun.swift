@@ -1,6 +1,6 @@
 import BPMNModel
+import Basics
 import DMN
-import Identifiers
 import JSON
 import ProcessEngine
 import Records

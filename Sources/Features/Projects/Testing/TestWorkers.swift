@@ -1,6 +1,6 @@
+import Basics
 import CommandLineClient
 import Forms
-import Identifiers
 import JSON
 import ProcessEngine
 import Records

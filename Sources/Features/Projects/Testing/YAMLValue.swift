@@ -1,9 +1,8 @@
 import BPMNModel
+import Basics
 import Bundles
 package import CommandLineClient
 package import JSON
-import Suggestions
-import TextFiles
 
 /// A value of a project's YAML file that knows where it stands, so that every error names its place.
 package struct YAMLValue: Sendable {

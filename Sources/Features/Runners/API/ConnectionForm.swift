@@ -2,8 +2,8 @@ import BuiltInJobs
 import HTTPAPI
 import JSON
 import JobKit
-import PluginManifest
-import PluginStore
+import JobSchema
+import PluginsFeature
 
 /// A validated connection from a client's request. No message quotes a value.
 struct ConnectionForm {

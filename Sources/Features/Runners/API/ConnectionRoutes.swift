@@ -1,12 +1,11 @@
 import Authentication
+import Basics
 import Databases
 import Gateway
 package import HTTPAPI
-import HTTPMessages
-import Identifiers
 package import JSON
-import PluginManifest
-import PluginStore
+import JobSchema
+import PluginsFeature
 import ProcessEngine
 import Runners
 

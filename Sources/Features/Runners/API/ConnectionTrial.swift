@@ -1,7 +1,6 @@
-import Encodings
+import Basics
 import Gateway
 import HTTPAPI
-import Identifiers
 import InstanceRecords
 import JSON
 import JobSchema

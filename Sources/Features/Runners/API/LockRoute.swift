@@ -1,10 +1,8 @@
+import Basics
 import Gateway
 import HTTPAPI
-import HTTPMessages
-import Identifiers
 import InstanceRecords
 import JSON
-import Outcomes
 import ProcessEngine
 import Records
 import Runners

@@ -1,14 +1,12 @@
 import Alarms
 import AlarmsFeature
+import Basics
 import Gateway
 package import HTTPAPI
-import HTTPMessages
-import Health
-import Identifiers
 import JSON
-import Outcomes
 package import ProcessEngine
 package import Runners
+import StateMachine
 
 /// Routes for runners beyond the ordinary job API: logs, checkpoints, locks and alarms.
 enum RunnerRoutes {

@@ -1,9 +1,7 @@
-import Compression
+import Basics
 import Foundation
 import Gateway
 import HTTPAPI
-import HTTPMessages
-import Identifiers
 import JSON
 import ProcessEngine
 import Runners

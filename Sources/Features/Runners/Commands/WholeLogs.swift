@@ -1,5 +1,5 @@
+import Basics
 import CommandLineClient
-import Compression
 import JSON
 import JobKit
 import ProcessKit

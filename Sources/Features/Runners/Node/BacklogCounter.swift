@@ -1,10 +1,10 @@
+import Basics
 import Gateway
-import Identifiers
 import Node
 import Records
 import StateStore
 import Synchronization
-import Waiting
+import System
 
 /// Counts the jobs that further runners could do, in the groups' saved states (`docs/internals/runners.md`).
 final class BacklogCounter: Sendable {

@@ -1,6 +1,6 @@
+import Basics
 import Dispatch
 import Foundation
-import Identifiers
 import Node
 import Records
 import Synchronization

@@ -1,19 +1,16 @@
 import Alarms
 import AlarmsFeature
+import Basics
 import Gateway
 import HTTPAPI
-import Health
-import Identifiers
 import InstanceRecords
-import Logs
 import Node
 import Objects
-import Outcomes
 import Records
 import Runners
 import StateMachine
 import Synchronization
-import Waiting
+import System
 
 /// On the leader of group 1, deletes the files, bindings and locks of runs that have ended, and raises the alarms
 /// about runners. Those runs may be in other groups, so group 1 cannot do this by itself.

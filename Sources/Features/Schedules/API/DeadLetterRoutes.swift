@@ -1,6 +1,5 @@
+import Basics
 import HTTPAPI
-import HTTPMessages
-import Identifiers
 import JSON
 import Schedules
 import StateMachine

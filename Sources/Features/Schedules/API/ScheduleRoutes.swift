@@ -1,11 +1,10 @@
+import Basics
 import FEELChecking
 import Gateway
 import HTTPAPI
-import HTTPMessages
-import Identifiers
 import JSON
-import PluginManifest
-import PluginStore
+import JobSchema
+import PluginsFeature
 import Runners
 import RunnersFeature
 import Schedules

@@ -1,7 +1,6 @@
 import Authentication
-import Encodings
+import Basics
 import HTTPAPI
-import HTTPMessages
 import Identity
 import IdentityFeature
 import JSON

@@ -1,6 +1,6 @@
+import Basics
 import Foundation
 import Glibc
-import Hashing
 import ProcessKit
 import Schedules
 import StateMachine

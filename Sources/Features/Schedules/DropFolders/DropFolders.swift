@@ -1,11 +1,10 @@
 import Foundation
 package import Gateway
-package import Logs
 package import Objects
 import Schedules
 import StateMachine
 import Synchronization
-import Waiting
+package import System
 
 /// Stores a file as a new object, once however often it is called, and returns the path of that version.
 package typealias ObjectStoring =

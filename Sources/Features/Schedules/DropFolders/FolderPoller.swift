@@ -1,12 +1,10 @@
 import Gateway
 import Glibc
-import Logs
 import Objects
-import Outcomes
 import ProcessKit
 import Schedules
 import StateMachine
-import Waiting
+import System
 
 /// Scans the folder of one schedule once a second, because network folders announce no changes. `.work` is its only
 /// state, so after a crash it continues with the files there (`docs/internals/runners.md`).

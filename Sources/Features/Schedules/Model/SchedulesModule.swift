@@ -1,5 +1,5 @@
+package import Basics
 package import FEEL
-package import Identifiers
 import Records
 package import StateMachine
 

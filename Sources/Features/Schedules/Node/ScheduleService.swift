@@ -1,16 +1,14 @@
-import DropFolders
+import Basics
 import Gateway
-import Identifiers
 import IdentityFeature
 import JSON
-import Logs
 package import Node
 import ObjectsFeature
-import Outcomes
 import ProcessesFeature
 import Schedules
 import StateMachine
 import Synchronization
+import System
 
 extension SchedulesFeature {
     package func nodeService(on node: NodeContext) -> (any NodeService)? { ScheduleService(node) }

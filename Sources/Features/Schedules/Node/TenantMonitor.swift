@@ -1,13 +1,12 @@
+import Basics
 import Gateway
-import Identifiers
 import Identity
 import IdentityFeature
 import Node
-import Outcomes
 import Records
 import Schedules
 import StateMachine
-import Waiting
+import System
 
 /// Whether the server isolates tenants. Otherwise a tenant's id need not name a tenant that exists.
 package struct TenantIsolation: Sendable {

@@ -1,10 +1,8 @@
+import Basics
 import HTTPAPI
-import HTTPMessages
 import JSON
 import ProcessEngine
 import ProcessesFeature
-
-@testable import ServicesCommands
 
 enum ServiceRoutes {
     static let routes: [Route] = [

@@ -1,13 +1,13 @@
+import Basics
 import Bundles
 import Gateway
-import Identifiers
 import Node
 import OutboundHTTP
 import ProcessEngine
 import ServiceDescriptions
 import SubscriptionsFeature
 import Synchronization
-import Waiting
+import System
 
 /// Sends the health probes of providers while this node leads group 0, and reports each change of a verdict.
 final class ProviderProber: NodeService {

@@ -1,11 +1,9 @@
+import Alarms
 import AlarmsFeature
 import Authentication
-import Channels
 import HTTPAPI
-import Health
 import JSON
 import Node
-import SettingLayers
 
 /// The setting `alarms`, opened to show its channels or to edit one. All else in it stays as it is.
 struct AlarmDocument {

@@ -2,7 +2,6 @@ import Authentication
 import FeatureKit
 import Gateway
 package import HTTPAPI
-import SettingLayers
 
 extension Call {
     /// The names of the settings that this node runs without, because it cannot decrypt them.

@@ -1,5 +1,5 @@
+import Basics
 import HTTPAPI
-import Identifiers
 import Identity
 import IdentityFeature
 import StateMachine

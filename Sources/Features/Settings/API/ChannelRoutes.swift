@@ -1,7 +1,6 @@
+import Basics
 import HTTPAPI
-import HTTPMessages
 import JSON
-import SettingLayers
 
 /// Edits one alarm channel. A client cannot do that through the setting, which is never shown.
 enum ChannelRoutes {

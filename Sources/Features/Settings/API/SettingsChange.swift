@@ -1,12 +1,11 @@
+import AlarmsFeature
 import Authentication
-import Channels
 import CommandParsing
 import FeatureKit
 import HTTPAPI
 import Node
-import PEM
-import SettingLayers
 import StateMachine
+import System
 
 /// A request to change settings, with everything checked that needs no node.
 struct SettingsChange {

@@ -1,15 +1,13 @@
+import Basics
 import CommandParsing
 import FeatureKit
 import Gateway
 import HTTPAPI
-import HTTPMessages
-import Identifiers
 import JSON
-import Logs
 import Node
-import SettingLayers
 import SettingsModel
 import StateMachine
+import System
 
 /// Shows and changes the cluster's settings (`docs/guides/settings.md`). No response has a credential.
 enum SettingsRoutes {

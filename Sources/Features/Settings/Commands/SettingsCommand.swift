@@ -1,9 +1,9 @@
 package import CommandLineClient
 package import CommandParsing
+package import DrillsFeature
 import Glibc
 package import JSON
 import ProcessKit
-package import RestartCommands
 
 /// `settings`: the options of `serve` that the cluster keeps.
 package struct SettingsCommand: AsyncParsableCommand {

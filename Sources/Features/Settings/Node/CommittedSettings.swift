@@ -1,7 +1,6 @@
-import Identifiers
+import Basics
 import Node
 import ReplicaCore
-import SettingLayers
 import SettingsModel
 import StateMachine
 import Synchronization

@@ -3,11 +3,10 @@ import CommandParsing
 import FeatureKit
 import Gateway
 import Glibc
-import Logs
 import Node
 import ProcessKit
-import SettingLayers
 import Synchronization
+import System
 
 /// A node's copy of the settings, and the values that it runs with. The copy only ever gets settings that the node
 /// could start with. Everything that changes it blocks.

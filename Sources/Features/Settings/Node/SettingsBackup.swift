@@ -1,9 +1,8 @@
 import BackupCore
+import Basics
 import Gateway
-import Identifiers
 package import Node
 import Records
-import SettingLayers
 import SettingsModel
 package import StateMachine
 import StateStore

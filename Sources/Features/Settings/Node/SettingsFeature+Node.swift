@@ -1,9 +1,8 @@
 import AlarmsFeature
+import Basics
 import Gateway
-import Identifiers
-import Logs
 package import Node
-package import SettingLayers
+import System
 
 /// What `serve` hands to the node about its own options.
 package struct SettingsHost: Sendable {

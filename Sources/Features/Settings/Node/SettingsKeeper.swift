@@ -1,15 +1,12 @@
 import Alarms
 import AlarmsFeature
+import Basics
 import FeatureKit
-import Health
-import Identifiers
-import Logs
 import Node
 import ReplicaCore
-import SettingLayers
 import StateMachine
 import Synchronization
-import Waiting
+import System
 
 /// Keeps a node's copy of the settings up to date, and compares the nodes (`docs/internals/node.md`).
 final class SettingsKeeper: Sendable {

@@ -1,7 +1,6 @@
-import Identifiers
+import Basics
 import Node
 import Records
-import SettingLayers
 
 /// Asks a node what it runs with. Both directions are JSON, so that later releases can add members.
 struct SettingsQuestion: Codable, Sendable {

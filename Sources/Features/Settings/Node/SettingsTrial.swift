@@ -3,7 +3,6 @@ import FeatureKit
 import Foundation
 import Node
 import ProcessKit
-import SettingLayers
 
 /// What a node finds when it tries a change of settings, beyond the checks of a start.
 package struct SettingsTrial: Sendable {

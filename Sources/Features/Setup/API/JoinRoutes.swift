@@ -1,16 +1,12 @@
 import Authentication
+import Basics
 import ClusterCertificates
 import Gateway
 import HTTPAPI
-import HTTPMessages
-import Hashing
-import Identifiers
 import IdentityFeature
 import Invitations
 import JSON
 import Node
-import Outcomes
-import SetupKeys
 import StateMachine
 
 /// Tokens for new nodes, and their use.

@@ -1,9 +1,8 @@
+import Basics
 import Gateway
 package import HTTPAPI
-import HTTPMessages
 import IdentityFeature
 import JSON
-import SetupKeys
 
 /// The recovery kit, and the replacement of the CA.
 enum KeyRoutes {

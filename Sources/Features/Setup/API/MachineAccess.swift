@@ -1,13 +1,12 @@
 import Authentication
+import Basics
 import FeatureKit
 import Gateway
 import HTTPAPI
-import HTTPMessages
 import Identity
 import IdentityFeature
 import JSON
 import Node
-import SetupKeys
 import StateMachine
 
 /// What the machine of a node can do with the tokens and keys that it holds.

@@ -1,8 +1,7 @@
 import ClusterCertificates
 import Node
 import ProcessKit
-import SettingLayers
-import SetupKeys
+import SettingsFeature
 
 /// Gives a node whose certificates were managed by hand a key folder with the cluster's CA. The CA stays the same, so
 /// the other nodes and the clients notice nothing. The old files stay too, and a running server goes on using them.

@@ -2,7 +2,6 @@ import ClusterCertificates
 import Foundation
 import Glibc
 import Node
-import SetupKeys
 
 /// The node or server that a machine has, and that `cluster setup --set-aside` replaces.
 struct EarlierNode {

@@ -1,5 +1,5 @@
 import Authentication
-import ClusterAdminCommands
+import ClusterAdminFeature
 import ClusterCertificates
 import CommandLineClient
 import Gateway
@@ -7,8 +7,7 @@ import Glibc
 import JSON
 import Node
 import ProcessKit
-import SettingLayers
-import SetupKeys
+import SettingsFeature
 
 /// Makes the key folder and the data folder of a node. The data folder's identity is written last, and until then
 /// everything may be done again.

@@ -4,8 +4,7 @@ import Identity
 import JSON
 import Node
 import ProcessKit
-import SettingLayers
-import SetupKeys
+import SettingsFeature
 
 /// What the first node needs once it runs: an administrator, a context, settings, runners, a token and a kit.
 struct Founding {

@@ -3,7 +3,6 @@ import CommandLineClient
 import CommandParsing
 import JSON
 import ProcessKit
-import SetupKeys
 
 struct InviteCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(

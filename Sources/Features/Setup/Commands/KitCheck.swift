@@ -1,6 +1,5 @@
 import ClusterCertificates
 import Node
-import SetupKeys
 
 /// Compares a recovery kit with the backup that it is to restore. Changes nothing.
 struct KitCheck {

@@ -1,7 +1,6 @@
 import CommandLineClient
 import Gateway
 import ProcessKit
-import SetupKeys
 
 /// The server of the node that is being set up.
 struct LocalServer {

@@ -1,9 +1,8 @@
-import ClusterAdminCommands
+import ClusterAdminFeature
 import CommandLineClient
 import Foundation
 import Node
 import ProcessKit
-import SetupKeys
 
 /// Where a node keeps its data and keys, and who runs it.
 struct Machine {

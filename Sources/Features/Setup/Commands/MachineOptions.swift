@@ -1,4 +1,4 @@
-import ClusterAdminCommands
+import ClusterAdminFeature
 import ClusterCertificates
 import CommandLineClient
 import CommandParsing
@@ -6,8 +6,7 @@ import Gateway
 import Networking
 import Node
 import ProcessKit
-import SettingLayers
-import SetupKeys
+import SettingsFeature
 
 /// The options of `serve` that a machine is to remember: those that it had, those that were given, and set-up's own.
 struct MachineOptions {

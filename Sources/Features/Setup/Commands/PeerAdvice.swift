@@ -2,7 +2,7 @@ import ClusterCertificates
 import Glibc
 import Node
 import ProcessKit
-import SettingLayers
+import SettingsFeature
 
 /// Says what a new node still needs to do the work of its peer.
 struct PeerAdvice {

@@ -6,8 +6,7 @@ import Identity
 import JSON
 import Node
 import ProcessKit
-import SettingLayers
-import SetupKeys
+import SettingsFeature
 
 /// One run of `cluster setup`: format the folders, start the server, and prepare its first use. A repetition skips
 /// what is done.

@@ -1,9 +1,8 @@
-import ClusterAdminCommands
+import ClusterAdminFeature
 import ClusterCertificates
 import CommandLineClient
 package import CommandParsing
 import Gateway
-import SetupKeys
 
 package enum SetupSubcommands: ClusterAdditions {
     package static var subcommands: [any ParsableCommand.Type] {

@@ -2,7 +2,6 @@ import CommandLineClient
 import JSON
 import Node
 import ProcessKit
-import SetupKeys
 
 /// What `cluster setup` prints.
 struct SetupReport {

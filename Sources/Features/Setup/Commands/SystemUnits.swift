@@ -2,7 +2,6 @@ import ClusterCertificates
 import CommandLineClient
 import Glibc
 import ProcessKit
-import SetupKeys
 
 /// The units of the node and the runner, as the package installs them.
 struct SystemUnits {

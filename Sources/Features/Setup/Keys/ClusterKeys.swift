@@ -1,8 +1,8 @@
-import Encryption
 import Foundation
 import Identity
 package import Node
-package import SettingLayers
+package import SettingsFeature
+import System
 
 /// All that a machine needs beside the data: the content of a recovery kit, and what a joining node receives.
 package struct ClusterKeys: Codable, Sendable {

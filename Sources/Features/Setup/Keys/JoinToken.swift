@@ -1,5 +1,4 @@
-import Encodings
-import Hashing
+import Basics
 
 /// What a machine needs to join. It holds the CA's certificate, so no connection is ever made on trust.
 package struct JoinToken: Hashable, Sendable {

@@ -1,5 +1,5 @@
+import Basics
 package import ClusterCertificates
-import Hashing
 
 /// The cluster's CA with its key, which every node has. Nodes pass it to each other, never through the log
 /// (`docs/internals/security.md`).

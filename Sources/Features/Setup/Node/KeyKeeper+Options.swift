@@ -1,8 +1,7 @@
 import ClusterCertificates
 import Gateway
 import Node
-import SettingLayers
-import SetupKeys
+import SettingsFeature
 
 extension KeyKeeper {
     /// This node's options, for a machine that joins. That machine gets the site of the members that it replaces.

@@ -1,19 +1,16 @@
 import Alarms
 import AlarmsFeature
 import Authentication
+import Basics
 import ClusterCertificates
 import FeatureKit
 import Foundation
 import Gateway
-import Health
-import Identifiers
-import Logs
 import Node
 import Records
-import SettingLayers
-import SetupKeys
+import SettingsFeature
 import StateMachine
-import Waiting
+import System
 
 /// Renews the node's certificate, keeps its keyring the same as the other members', and notices a stale recovery kit.
 actor KeyKeeper: NodeService {

@@ -1,7 +1,6 @@
+import Basics
 import Gateway
-import Identifiers
 import Node
-import SetupKeys
 import StateStore
 
 /// Notes in each backup which keys the node uses, and keeps that current while the backup's log is archived.

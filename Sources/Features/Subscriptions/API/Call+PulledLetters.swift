@@ -1,6 +1,6 @@
+import Basics
 import EventStream
 import HTTPAPI
-import Identifiers
 import OutboundHTTP
 import StateMachine
 import Subscriptions

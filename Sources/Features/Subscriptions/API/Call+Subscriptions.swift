@@ -1,8 +1,8 @@
-import EventReading
+import Basics
 import EventStream
+import EventsFeature
 import Gateway
 import HTTPAPI
-import Identifiers
 import StateMachine
 import Subscriptions
 

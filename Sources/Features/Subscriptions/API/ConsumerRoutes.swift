@@ -1,8 +1,7 @@
-import EventReading
+import Basics
 import EventStream
+import EventsFeature
 import HTTPAPI
-import HTTPMessages
-import Identifiers
 import JSON
 import OutboundHTTP
 import StateMachine

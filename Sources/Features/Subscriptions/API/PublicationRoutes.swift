@@ -1,7 +1,7 @@
 import Authentication
+import Basics
 import Gateway
 import HTTPAPI
-import HTTPMessages
 import JSON
 import StateMachine
 import Subscriptions

@@ -1,6 +1,6 @@
 import Authentication
 import BPMNModel
-import Encodings
+import Basics
 import EventStream
 import FEELChecking
 import Gateway

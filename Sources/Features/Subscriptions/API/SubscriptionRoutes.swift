@@ -1,10 +1,9 @@
-import EventReading
+import Basics
 import EventStream
+import EventsFeature
 import Foundation
 import Gateway
 import HTTPAPI
-import HTTPMessages
-import Identifiers
 import JSON
 import StateMachine
 import Subscriptions

@@ -1,5 +1,5 @@
+import Basics
 package import EventStream
-import Identifiers
 package import Records
 package import StateMachine
 

@@ -1,6 +1,5 @@
+package import Basics
 package import EventStream
-import Hashing
-package import Identifiers
 import JSON
 import ProcessEngine
 package import Records

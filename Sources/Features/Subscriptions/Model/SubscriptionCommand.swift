@@ -1,5 +1,5 @@
+package import Basics
 import EventStream
-package import Identifiers
 import Identity
 package import Records
 package import StateMachine

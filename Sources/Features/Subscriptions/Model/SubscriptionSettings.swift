@@ -1,6 +1,6 @@
+import Basics
 package import EventStream
 import FEEL
-import Identifiers
 import JSON
 import ProcessEngine
 import Records

@@ -1,10 +1,9 @@
-import EventReading
+import Basics
 import EventStream
+import EventsFeature
 import Gateway
-import Identifiers
 import Node
 import OutboundHTTP
-import Outcomes
 import Records
 import StateMachine
 import Subscriptions

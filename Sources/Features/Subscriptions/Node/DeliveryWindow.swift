@@ -1,5 +1,5 @@
+import Basics
 import EventStream
-import Identifiers
 import StateMachine
 
 /// The events that are read for a webhook and not yet accepted. Those of one instance are sent sequentially, others

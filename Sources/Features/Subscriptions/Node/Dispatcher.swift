@@ -1,12 +1,12 @@
+import Basics
 import EventStream
 import Gateway
-import Identifiers
 import Node
 import OutboundHTTP
 import StateMachine
 import Subscriptions
 import Synchronization
-import Waiting
+import System
 
 /// Keeps one worker running for each subscription, while this node leads their group and is not held.
 final class Dispatcher: NodeService {

@@ -1,15 +1,14 @@
 import Alarms
 import AlarmsFeature
-import EventReading
+import Basics
 import EventStream
+import EventsFeature
 import Gateway
-import Health
-import Identifiers
 import Node
 import OutboundHTTP
 import StateMachine
 import Subscriptions
-import Waiting
+import System
 
 /// Raises the alarms of one subscription, and moves an idle one past the events that it does not want.
 struct LagMonitor {

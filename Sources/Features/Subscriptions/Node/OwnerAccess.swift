@@ -1,6 +1,6 @@
+import Basics
 import Gateway
 import HTTPAPI
-import Identifiers
 import Identity
 import IdentityFeature
 import Node

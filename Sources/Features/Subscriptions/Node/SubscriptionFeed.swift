@@ -1,7 +1,6 @@
-import EventReading
+import Basics
 import EventStream
-import Hashing
-import Identifiers
+import EventsFeature
 import OutboundHTTP
 import Records
 import StateMachine

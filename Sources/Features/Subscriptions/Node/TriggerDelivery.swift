@@ -1,9 +1,8 @@
-import EventReading
+import Basics
 import EventStream
+import EventsFeature
 import Gateway
 import HTTPAPI
-import Hashing
-import Identifiers
 import InstanceRecords
 import Node
 import Objects

@@ -1,15 +1,15 @@
 import Authentication
-import EventReading
+import Basics
 import EventStream
+import EventsFeature
 import Gateway
-import Identifiers
 import Node
 import OutboundHTTP
 import Records
 import StateMachine
 import Subscriptions
 import Synchronization
-import Waiting
+import System
 
 /// Delivers the events of one subscription to its webhook: at least once, and in order for each instance.
 final class WebhookDelivery: Sendable {

@@ -1,6 +1,6 @@
 import CommandParsing
 package import OutboundHTTP
-import PEM
+import System
 
 /// Where the webhooks of subscriptions, and the key sets of webhook connectors, may be.
 package struct WebhookOptions: ParsableArguments, Sendable {

@@ -1,4 +1,4 @@
-import Encodings
+import Basics
 import Glibc
 
 /// A date and a time in ISO 8601, or as SQL prints them, with or without an offset.

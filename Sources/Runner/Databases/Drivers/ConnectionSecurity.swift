@@ -1,8 +1,8 @@
 import Glibc
 import JSON
 import JobKit
-import PEM
 import ProcessKit
+import System
 
 /// How a connection checks its server. Unless it says otherwise, a server on another machine must be verified.
 package struct ConnectionSecurity {

@@ -1,5 +1,5 @@
+import Basics
 import Glibc
-import Hashing
 import ProcessKit
 
 /// The certificate that a database server has shown, whether or not it is trusted.

@@ -1,5 +1,5 @@
 import Synchronization
-import Waiting
+import System
 
 extension Attempt {
     /// Lets blocking work call something asynchronous, which is cancelled if the attempt is stopped. Call it only

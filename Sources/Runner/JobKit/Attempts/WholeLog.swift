@@ -1,5 +1,5 @@
+import Basics
 import CJobs
-import Compression
 
 /// The complete output of one attempt, compressed and sent to a node only if it exceeds the replicated log
 /// (`docs/internals/runners.md`). Lines of the streams are in the order in which they were completed.

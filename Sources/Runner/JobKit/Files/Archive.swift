@@ -1,6 +1,6 @@
+import Basics
 import CJobs
 import Glibc
-import TextFiles
 
 /// A zip or tar archive that is read or written, by libarchive. The library only turns entries into bytes and back;
 /// files are opened by the caller, so they stay within the allowed folders.

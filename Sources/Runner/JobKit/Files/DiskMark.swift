@@ -1,6 +1,6 @@
 import Glibc
 import ProcessKit
-import StorageFiles
+import System
 
 /// The random id in a hidden file of an allowed folder. Runners that read the same id, and see each other's
 /// ``DiskStamp``s, share a disk. The file's third word says that tenants have been kept apart there since it was

@@ -1,6 +1,6 @@
 import Glibc
 import ProcessKit
-import StorageFiles
+import System
 
 /// An empty file by which a runner shows others that it writes to a disk. The cluster knows each runner's last stamp,
 /// so a runner that cannot see one has only a copy of that disk (`docs/internals/runners.md`).

@@ -1,5 +1,5 @@
+import Basics
 package import Glibc
-import Hashing
 
 /// A regular file that is read piece by piece.
 package struct FileSource: Sendable {

@@ -1,4 +1,4 @@
-import Hashing
+import Basics
 
 /// In a dry run, a file of the run stands in for each file or object that a job writes, and later jobs read that one.
 extension JobFiles {

@@ -1,7 +1,7 @@
+import Basics
 package import CommandLineClient
 import Foundation
 import Glibc
-import Hashing
 import JSON
 
 /// The objects of one tenant.

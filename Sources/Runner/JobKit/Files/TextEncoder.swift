@@ -1,4 +1,4 @@
-package import TextFiles
+package import Basics
 
 /// Turns a stream of UTF-8 into another encoding. Nothing is replaced or dropped.
 package final class TextEncoder {

@@ -1,5 +1,4 @@
 import JSON
-import JobKit
 
 /// The output of one call of `Template.render`.
 struct Rendering {

@@ -1,5 +1,4 @@
 import JSON
-import JobKit
 
 /// The data that a section sees.
 final class Scope {

@@ -1,5 +1,4 @@
 import Foundation
-import JobKit
 
 /// Splits a template into text, values and sections, and checks its tags.
 struct TagScanner {

@@ -1,6 +1,5 @@
+import Basics
 package import JSON
-import JobKit
-import TextFiles
 
 /// A Mustache template that is filled with JSON data (`docs/reference/templates.md`).
 ///

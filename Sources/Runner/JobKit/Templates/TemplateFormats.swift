@@ -1,7 +1,6 @@
 package import FEEL
 import Foundation
 import JSON
-package import JobKit
 package import JobSchema
 
 /// How a template prints numbers and dates.

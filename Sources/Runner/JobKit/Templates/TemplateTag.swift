@@ -1,6 +1,5 @@
 import Foundation
 import JSON
-import JobKit
 
 /// A tag that needs the data.
 struct TemplateTag: Sendable {

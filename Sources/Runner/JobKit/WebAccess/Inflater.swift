@@ -1,5 +1,4 @@
-import Compression
-import JobKit
+import Basics
 
 /// Decompresses a body with the content coding `gzip` or `deflate`, in pieces of bounded size.
 package final class Inflater {

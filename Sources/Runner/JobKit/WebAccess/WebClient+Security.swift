@@ -1,6 +1,5 @@
-package import JobKit
 package import OutboundHTTP
-import PEM
+import System
 
 extension WebClient {
     /// The checked TLS settings of a connection, from texts in PEM; nil if it has none.

@@ -1,11 +1,10 @@
+package import Basics
 package import Foundation
-package import HTTPMessages
 import JSON
-package import JobKit
 package import OutboundHTTP
-import PEM
 import ProcessKit
 import Synchronization
+import System
 
 extension AllowedHosts {
     func check(_ url: URL) throws {

@@ -3,7 +3,6 @@ import ConnectorKit
 import JSON
 import JobKit
 import ProcessKit
-import WebAccess
 
 /// Camunda's reference to a document, which here is a version of an object.
 struct Document: Sendable {

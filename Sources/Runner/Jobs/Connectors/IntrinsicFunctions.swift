@@ -1,10 +1,10 @@
+import Basics
 import CommandLineClient
 import ConnectorKit
 import Foundation
 import JSON
 import JobKit
 import ProcessKit
-import TextFiles
 
 /// Puts the content of documents into a connector's inputs, by Camunda's intrinsic functions or in Base64.
 struct IntrinsicFunctions {

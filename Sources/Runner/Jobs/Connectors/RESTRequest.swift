@@ -1,12 +1,11 @@
+import Basics
 import CommandLineClient
 import ConnectorKit
 import Foundation
-import HTTPMessages
 import JSON
 import JobKit
 import JobSchema
 import OutboundHTTP
-import WebAccess
 
 /// The REST and GraphQL connectors, as an `http` job.
 struct RESTRequest: ConnectorRequest {

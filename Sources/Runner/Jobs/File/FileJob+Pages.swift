@@ -1,7 +1,7 @@
+import Basics
 import FEEL
 import Foundation
 import Glibc
-import Hashing
 import JSON
 import JobKit
 import Rows

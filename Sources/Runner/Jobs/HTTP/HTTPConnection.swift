@@ -1,7 +1,6 @@
 import JSON
 import JobKit
 import JobSchema
-import WebAccess
 
 /// A base URL and a way to log in.
 enum HTTPConnection: ConnectionType {

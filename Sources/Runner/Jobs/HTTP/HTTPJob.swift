@@ -1,10 +1,9 @@
+import Basics
 import Foundation
-import HTTPMessages
 import JSON
 import JobKit
 import OutboundHTTP
 import ProcessKit
-import WebAccess
 
 /// `thalweg:http`.
 struct HTTPJob {

@@ -1,11 +1,9 @@
-import Encodings
-import Hashing
+import Basics
 import JSON
 import JobKit
 import JobSchema
 import OutboundHTTP
 import ProcessKit
-import WebAccess
 
 /// The body of a request. Files are streamed, and read anew each time that it is sent.
 struct RequestBody: Sendable {

@@ -1,6 +1,6 @@
+import Basics
 import JobKit
 import JobSchema
-import TextFiles
 
 /// Converts a response body to UTF-8.
 enum ResponseText {

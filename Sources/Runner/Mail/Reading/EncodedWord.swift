@@ -1,4 +1,4 @@
-import Encodings
+import Basics
 import Foundation
 
 /// A piece of a header like `=?utf-8?q?Gr=C3=BC=C3=9Fe?=` (RFC 2047).

@@ -1,4 +1,4 @@
-import TextFiles
+import Basics
 
 /// Decodes the texts of a mail, which is never refused for its bytes.
 enum MailCharset {

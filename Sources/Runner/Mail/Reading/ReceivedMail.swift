@@ -1,9 +1,8 @@
+import Basics
 import Foundation
-import Hashing
 import JSON
 import JobKit
 import MailTransport
-import WebAccess
 
 /// Stores a fetched mail and its attachments as objects, and describes it for its run. Everything here blocks.
 struct ReceivedMail {

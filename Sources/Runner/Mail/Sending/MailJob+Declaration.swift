@@ -1,7 +1,6 @@
 package import JSON
 package import JobKit
 package import JobSchema
-import Templates
 
 extension MailJob: BuiltInJob {
     package static let declaration = JobDeclaration(

@@ -1,10 +1,8 @@
+import Basics
 import Foundation
-import Hashing
 import JSON
 package import JobKit
 import MailTransport
-import Templates
-import WebAccess
 
 /// `thalweg:mail`.
 package struct MailJob: Sendable {

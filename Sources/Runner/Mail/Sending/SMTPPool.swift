@@ -1,6 +1,6 @@
 import JobKit
 package import MailTransport
-import Waiting
+import System
 
 extension SMTPSession: ReusableSession {}
 

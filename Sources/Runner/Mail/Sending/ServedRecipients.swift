@@ -1,5 +1,5 @@
+import Basics
 import Foundation
-import Hashing
 import JSON
 
 /// Those who got a mail in earlier attempts. A checkpoint is too small for the addresses, so it has their hashes.

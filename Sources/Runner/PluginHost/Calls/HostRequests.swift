@@ -2,7 +2,7 @@ import CommandLineClient
 import Foundation
 import JSON
 import JobKit
-import PluginManifest
+import JobSchema
 import ProcessKit
 
 /// Serves what a plug-in asks of the runner during one call, one request after the other.

@@ -1,10 +1,9 @@
+import Basics
 import CommandLineClient
 import Foundation
-import HTTPMessages
 import JSON
 import JobKit
 import OutboundHTTP
-import WebAccess
 
 /// The request `http`. The runner sends it, so that a sandbox needs no network and hosts can be checked by name.
 struct PluginWebRequest {

@@ -1,6 +1,6 @@
 import Glibc
 import JobKit
-import PluginManifest
+import JobSchema
 import ProcessKit
 
 /// Collects the files of a plug-in from a folder or a zip file, within the limits of a package.

@@ -1,12 +1,10 @@
+import Basics
 import BuiltInJobs
 import Glibc
-import Hashing
 import JSON
 import JobKit
-import JobSchema
-package import PluginManifest
+package import JobSchema
 import ProcessKit
-import TextFiles
 
 /// The files of a plug-in, checked against its manifest. Everything here blocks.
 package struct PluginPackage: Sendable {

@@ -1,6 +1,6 @@
 import COpenSSL
 import Foundation
-import PluginManifest
+import JobSchema
 
 /// Somebody whose Ed25519 signature a node accepts. It covers `plugin.json`, which lists the hashes of all other files.
 package struct Publisher: Sendable {

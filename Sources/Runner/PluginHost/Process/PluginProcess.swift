@@ -2,7 +2,7 @@ import BuiltInJobs
 import CJobs
 import Glibc
 import JobKit
-import PluginManifest
+import JobSchema
 import ProcessKit
 
 /// The thread that reads a plug-in's output, and kills it when it hangs, floods or outgrows its memory. The program

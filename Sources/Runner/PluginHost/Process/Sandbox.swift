@@ -2,7 +2,7 @@ import BuiltInJobs
 import CJobs
 import Glibc
 import JobKit
-import PluginManifest
+import JobSchema
 import ProcessKit
 
 /// Makes the command that starts a plug-in, inside bubblewrap if that works on this machine.

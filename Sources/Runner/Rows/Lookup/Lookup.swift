@@ -1,4 +1,4 @@
-import Checksum
+import Basics
 import FEEL
 import JSON
 package import JobKit

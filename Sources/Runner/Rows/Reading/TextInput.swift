@@ -1,5 +1,5 @@
+import Basics
 package import JobKit
-import TextFiles
 
 /// The text of a file or a string, piece by piece, in UTF-8. A gzip file is decompressed.
 package final class TextInput {

@@ -1,4 +1,4 @@
-import Encodings
+import Basics
 
 /// The parts of an xlsx file that list its sheets and styles.
 struct WorkbookParts {

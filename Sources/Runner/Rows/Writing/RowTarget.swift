@@ -1,6 +1,6 @@
+import Basics
 package import JSON
 package import JobKit
-import TextFiles
 
 /// Where rows go: into a file, a text or a list.
 package final class RowTarget {

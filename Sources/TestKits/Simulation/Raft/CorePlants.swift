@@ -1,4 +1,4 @@
-import Identifiers
+import Basics
 import RaftCore
 
 /// Makes a correct node act like one with a classic bug, by tampering with what goes into it and what comes out.

@@ -1,6 +1,5 @@
-import Identifiers
+import Basics
 import RaftCore
-import Randomness
 
 /// The consensus core on thin links: after the usual faults come one large entry, a backlog, and a path that drops
 /// large packets. A connected quorum must commit, and nothing but the last of these may cause an election.

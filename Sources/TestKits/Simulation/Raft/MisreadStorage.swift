@@ -1,4 +1,4 @@
-import Identifiers
+import Basics
 import RaftCore
 
 /// A log that can give one entry a wrong term, for a planted defect.

@@ -1,6 +1,5 @@
-import Identifiers
+import Basics
 import RaftCore
-import Randomness
 
 /// Fault injection and operator actions.
 extension RaftSimulation {

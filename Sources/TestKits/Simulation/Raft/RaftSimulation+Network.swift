@@ -1,6 +1,5 @@
-import Identifiers
+import Basics
 import RaftCore
-import Randomness
 
 /// The network between the servers.
 extension RaftSimulation {

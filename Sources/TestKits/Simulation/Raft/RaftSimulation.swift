@@ -1,6 +1,5 @@
-package import Identifiers
+package import Basics
 package import RaftCore
-import Randomness
 
 /// A deterministic, single-threaded simulation of the production core: servers with disks, a network and faults.
 ///

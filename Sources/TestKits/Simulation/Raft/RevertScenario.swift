@@ -1,6 +1,5 @@
-import Identifiers
+import Basics
 import RaftCore
-import Randomness
 
 /// The consensus core while some servers, often a majority, are reverted to snapshots of their disks.
 ///

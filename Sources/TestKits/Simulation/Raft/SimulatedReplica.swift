@@ -1,4 +1,4 @@
-package import Identifiers
+package import Basics
 package import RaftCore
 
 /// The state machine of a simulated replica: a hash chain over all applied entries, so states at the same index are

@@ -1,5 +1,5 @@
+import Basics
 import RaftCore
-import Randomness
 
 /// The parameters of one run, all drawn from its seed so that runs differ in kind and not only in timing.
 package struct SimulationOptions: Sendable {

@@ -1,4 +1,4 @@
-import Identifiers
+import Basics
 import RaftCore
 
 /// Links with a bandwidth, queues and a largest packet. As in the transport, each direction has one connection for

@@ -1,6 +1,6 @@
+import Basics
 import Glibc
 import ProcessKit
-import Randomness
 
 extension FaultInjector {
     /// Sends garbage to the cluster port: random bytes, a frame of a huge length, silent connections, and a very slow

@@ -1,6 +1,6 @@
+import Basics
 import JSON
 import ProcessKit
-import Randomness
 import Synchronization
 
 /// Reads and writes variables of one instance through all nodes, and records what each client saw.

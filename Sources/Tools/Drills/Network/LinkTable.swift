@@ -1,5 +1,5 @@
+import Basics
 import ProcessKit
-import Randomness
 import Synchronization
 
 /// The conditions of all links, as senders on any thread look them up.

@@ -1,4 +1,4 @@
-import Encodings
+import Basics
 
 /// The report as a self-contained HTML page.
 enum HTMLReport {

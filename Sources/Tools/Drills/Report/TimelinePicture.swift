@@ -1,4 +1,4 @@
-import Encodings
+import Basics
 import Foundation
 
 /// The timeline of a drill as an SVG picture: who led, which faults there were, how many commands were acknowledged,

@@ -1,6 +1,6 @@
+import Basics
 import JSON
 import ProcessKit
-import Randomness
 
 /// Everything a drill needs before its load begins: network, disks, nodes, models. Taken down at the end.
 final class DrillStage: Sendable {

@@ -1,8 +1,8 @@
+import Basics
 import DMN
 import FEEL
 import JSON
 import ProcessKit
-import Randomness
 
 /// A price table with the hit policy UNIQUE: with its index, without it, and in ZEN Engine. All must give equal prices.
 struct DecisionMeasurement {

@@ -1,5 +1,5 @@
+import Basics
 import Foundation
-import Hashing
 
 /// What the common directories say of an account in its entry.
 extension DirectoryConnection.Entry {

@@ -1,6 +1,6 @@
+import Basics
 import CLDAP
 import Glibc
-import Hashing
 
 /// Why the directory gave no answer about a user.
 package struct DirectoryFailure: Error, CustomStringConvertible {

@@ -1,7 +1,7 @@
-import Hashing
+import Basics
 import JSON
-package import Logs
 import Synchronization
+package import System
 
 /// Checks passwords with a directory, under the same limits as local ones. Its users are described by claims, like
 /// those of an identity provider.

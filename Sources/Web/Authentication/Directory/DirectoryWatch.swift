@@ -1,6 +1,6 @@
 import Foundation
-import Logs
 import Synchronization
+import System
 
 /// What the directory has last said about a user.
 package struct DirectoryStanding: Sendable {

@@ -1,6 +1,6 @@
 package import Authentication
+import Basics
 import Gateway
-import HTTPMessages
 package import StateMachine
 
 extension Call {

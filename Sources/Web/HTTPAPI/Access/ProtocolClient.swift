@@ -1,4 +1,4 @@
-package import HTTPMessages
+package import Basics
 package import Networking
 
 /// The client of a protocol other than HTTP. Its operations are calls too, so that the same gate admits and audits

@@ -1,5 +1,4 @@
-import Encodings
-package import HTTPMessages
+package import Basics
 import JSON
 import StateMachine
 import Synchronization

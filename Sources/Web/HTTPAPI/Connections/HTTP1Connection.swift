@@ -1,5 +1,5 @@
+import Basics
 import HTTPFraming
-import HTTPMessages
 import Networking
 
 /// Serves the requests of an HTTP/1 connection, one at a time. Pipelined requests wait in the parser, and reading

@@ -1,5 +1,5 @@
+import Basics
 import HTTPFraming
-import HTTPMessages
 import Networking
 
 /// Joins an HTTP/2 session to its socket, counts its streams against the server's limits, and ends the connection when

@@ -1,5 +1,5 @@
-import Lifecycle
 import Networking
+import System
 
 /// Accepts connections and serves each until it ends. A stop closes the listening socket, and lets the connections
 /// finish the requests in progress.

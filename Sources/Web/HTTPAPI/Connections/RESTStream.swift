@@ -1,5 +1,5 @@
+import Basics
 import HTTPFraming
-import HTTPMessages
 import Networking
 
 /// REST over HTTP/2. Its connections have no state of their own.

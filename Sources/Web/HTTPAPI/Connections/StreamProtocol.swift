@@ -1,5 +1,5 @@
+package import Basics
 package import HTTPFraming
-package import HTTPMessages
 package import Networking
 package import StateMachine
 

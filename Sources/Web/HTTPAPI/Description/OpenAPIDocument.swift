@@ -1,4 +1,4 @@
-import HTTPMessages
+import Basics
 import JSON
 
 /// The OpenAPI 3.1 descriptions of what this server does, made from its routes.

@@ -1,5 +1,5 @@
+import Basics
 package import Gateway
-import HTTPMessages
 import StateMachine
 
 /// The path and the query of a request.

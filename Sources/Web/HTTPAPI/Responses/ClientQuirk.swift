@@ -1,4 +1,4 @@
-package import HTTPMessages
+package import Basics
 import JSON
 
 /// Everything that only some clients get, because it would break other programs.

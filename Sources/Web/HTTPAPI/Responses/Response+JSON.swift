@@ -1,5 +1,5 @@
+import Basics
 import Gateway
-import Identifiers
 package import JSON
 package import StateMachine
 

@@ -1,5 +1,5 @@
+import Basics
 import Gateway
-import HTTPMessages
 import StateMachine
 
 /// Information about the node, and about the caller's permissions.

@@ -1,4 +1,4 @@
-import HTTPMessages
+import Basics
 
 /// The console: pages for browsers, which use the API like any other client.
 enum ConsoleRoutes {

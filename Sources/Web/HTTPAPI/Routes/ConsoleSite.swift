@@ -1,6 +1,5 @@
+import Basics
 import CConsoleSite
-import Checksum
-import Compression
 
 /// The console's embedded files.
 ///

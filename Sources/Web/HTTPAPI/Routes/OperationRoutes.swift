@@ -1,5 +1,5 @@
+import Basics
 import Gateway
-import HTTPMessages
 import StateMachine
 
 /// Endpoints for operators and their tools.

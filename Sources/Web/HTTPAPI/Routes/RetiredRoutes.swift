@@ -1,4 +1,4 @@
-import HTTPMessages
+import Basics
 
 /// The `/v1` APIs of Operate and Tasklist, which Camunda has deprecated. A request learns what replaces its operation.
 enum RetiredRoutes {

@@ -1,4 +1,4 @@
-import HTTPMessages
+import Basics
 
 /// Operations that Camunda 8 documents and this version does not have. They answer 501, so that a client can tell
 /// "not yet" from a path that is wrong.

@@ -1,4 +1,4 @@
-import Encodings
+import Basics
 
 /// Date-times of ISO 8601 as RFC 3339 profiles them, to and from milliseconds since 1970, in the proleptic Gregorian
 /// calendar, years 0000 to 9999.

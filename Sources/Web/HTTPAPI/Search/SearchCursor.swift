@@ -1,4 +1,4 @@
-import Encodings
+import Basics
 import StateMachine
 
 /// The text form of a position in a search result: standard base 64 (clients check its alphabet) of a version byte, a

@@ -1,6 +1,6 @@
+import Basics
 import Gateway
-import HTTPMessages
-import Logs
+import System
 
 /// Finds a request's operation, runs it, renders what it throws, counts and logs.
 final class APIResponder: Sendable {

@@ -1,4 +1,4 @@
-import HTTPMessages
+import Basics
 import OutboundHTTP
 
 /// What a request looked like before a reverse proxy forwarded it.

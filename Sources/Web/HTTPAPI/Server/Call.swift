@@ -1,6 +1,5 @@
 package import Gateway
 import JSON
-package import Outcomes
 package import StateMachine
 
 /// A request and its context, as a route's handler receives them.

@@ -1,4 +1,4 @@
-import HTTPMessages
+import Basics
 import Networking
 
 /// One request and its response, in any version of HTTP: receives the body, runs one task for the route, and passes

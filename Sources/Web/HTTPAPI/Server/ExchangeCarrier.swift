@@ -1,4 +1,4 @@
-import HTTPMessages
+import Basics
 
 /// What carries an `Exchange`: an HTTP/1 connection, or a stream of HTTP/2.
 protocol ExchangeCarrier: AnyObject {

@@ -1,4 +1,4 @@
-import HTTPMessages
+import Basics
 
 /// A request that is being received.
 struct IncomingRequest {

@@ -1,5 +1,5 @@
 package import Authentication
-import Encodings
+import Basics
 import Networking
 import Synchronization
 

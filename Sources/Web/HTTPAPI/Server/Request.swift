@@ -1,4 +1,4 @@
-package import HTTPMessages
+package import Basics
 
 /// A request's path, query and route, known as soon as its head has arrived.
 package struct Target: Sendable {

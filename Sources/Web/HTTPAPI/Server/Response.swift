@@ -1,4 +1,4 @@
-import HTTPMessages
+import Basics
 
 /// An HTTP response. The date, server, length and connection headers are added when it is written.
 package struct Response: Sendable {

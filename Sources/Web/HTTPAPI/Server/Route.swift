@@ -1,4 +1,4 @@
-package import HTTPMessages
+package import Basics
 package import StateMachine
 
 /// What a route does with the request's body.

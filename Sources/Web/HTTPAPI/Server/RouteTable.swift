@@ -1,4 +1,4 @@
-import HTTPMessages
+import Basics
 
 /// Finds the route of a request: a tree over the segments of paths, where a written-out segment wins over a parameter.
 struct RouteTable: Sendable {

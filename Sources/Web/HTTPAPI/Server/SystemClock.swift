@@ -1,5 +1,5 @@
+package import Basics
 import Glibc
-package import Identifiers
 
 package enum SystemClock {
     package static var now: GroupTime {

@@ -1,4 +1,4 @@
-import Identifiers
+import Basics
 import RaftCore
 
 /// Runs the commands of one interaction file.

@@ -1,4 +1,4 @@
-import Identifiers
+import Basics
 import RaftCore
 
 /// A storage that offers a snapshot of every applied index, as the conformance files expect.

@@ -1,7 +1,6 @@
 import Alarms
-import Channels
-import Health
-import Identifiers
+import AlarmsFeature
+import Basics
 import Records
 
 extension FuzzTarget {

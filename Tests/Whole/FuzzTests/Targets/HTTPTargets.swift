@@ -1,5 +1,5 @@
+import Basics
 import HTTPFraming
-import HTTPMessages
 
 /// What reads the connections of HTTP clients.
 extension FuzzTarget {

@@ -1,6 +1,5 @@
-import Compression
+import Basics
 import JSON
-import TextFiles
 
 @testable import JobKit
 @testable import Rows

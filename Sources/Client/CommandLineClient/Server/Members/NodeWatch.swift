@@ -1,10 +1,10 @@
+import Basics
 import Glibc
-import HTTPMessages
 import JSON
 import OutboundHTTP
 import ProcessKit
 import Synchronization
-import Waiting
+import System
 
 /// Tells a frozen node from one that holds a request open on purpose, by asking it something that needs no waiting.
 /// Its questions carry no credentials (`docs/internals/networking.md`).

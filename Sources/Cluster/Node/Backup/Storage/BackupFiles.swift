@@ -1,7 +1,6 @@
 import BackupCore
+import Basics
 import Foundation
-import Hashing
-import Identifiers
 import StateStore
 import Synchronization
 

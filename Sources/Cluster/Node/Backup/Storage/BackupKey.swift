@@ -1,6 +1,6 @@
-import Encryption
-import Hashing
+import Basics
 import ProcessKit
+import System
 
 /// A key of `--backup-key-file`, and the format of an encrypted file (`docs/reference/backup-format.md`).
 package struct BackupKey: Sendable {

@@ -1,5 +1,5 @@
+import Basics
 import FileStores
-import Hashing
 import Synchronization
 
 /// Backups in an S3 bucket, which can neither rename nor link (`docs/internals/backups.md`).

@@ -1,4 +1,4 @@
-import Identifiers
+import Basics
 
 /// Keeps the indexes of a group's history up to date, the newest partition first. Used by the archiver's thread.
 ///

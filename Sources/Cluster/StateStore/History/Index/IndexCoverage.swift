@@ -1,4 +1,4 @@
-import Identifiers
+import Basics
 import Synchronization
 
 /// What the index of each partition lacks. Written by the archiver's thread, and read by queries.

@@ -1,5 +1,4 @@
-import Alarms
-import Identifiers
+import Basics
 
 /// Decides where alarm changes are stored and whether this node sends notifications. The leader of group 0 does both
 /// for the cluster; without one, each node keeps its own alarms. A node sends what those before it cannot

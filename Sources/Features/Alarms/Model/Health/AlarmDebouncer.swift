@@ -1,5 +1,4 @@
-import Alarms
-import Identifiers
+import Basics
 
 /// Turns transient findings into alarm changes, with raise and clear delays and a limit on their number.
 ///

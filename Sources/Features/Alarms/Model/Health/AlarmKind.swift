@@ -1,5 +1,3 @@
-package import Alarms
-
 /// Something that can go wrong. It has a section of its name in `docs/runbook.md`.
 package struct AlarmKind: Hashable, Sendable {
     /// When planned work explains a finding, and so puts off its alarm.

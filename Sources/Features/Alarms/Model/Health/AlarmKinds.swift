@@ -1,5 +1,3 @@
-package import Alarms
-
 /// A feature with alarms of its own.
 package protocol RaisesAlarms {
     var alarms: [AlarmKind] { get }

@@ -1,4 +1,3 @@
-package import Alarms
 package import Records
 
 /// What a node keeps outside the replicated state, so that channels hear the end of an alarm also after a restart or a

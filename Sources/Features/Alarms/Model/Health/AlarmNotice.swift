@@ -1,5 +1,4 @@
-package import Alarms
-package import Identifiers
+package import Basics
 package import JSON
 import StateMachine
 

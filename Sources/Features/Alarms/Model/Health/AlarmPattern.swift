@@ -1,5 +1,4 @@
-import Alarms
-import Suggestions
+import Basics
 
 /// Tells the patterns of channels and silences that no alarm can match.
 ///

@@ -1,5 +1,3 @@
-package import Alarms
-
 /// Settings for when alarms are raised and who is notified.
 package struct AlarmPolicy: Hashable, Sendable {
     /// How long a problem must stay away before its alarm clears. Multiplied by how often it appeared, up to ten.

@@ -1,5 +1,4 @@
-import Alarms
-import Identifiers
+import Basics
 
 /// Decides what to send to one channel next (`docs/internals/raft.md`).
 ///

@@ -1,5 +1,4 @@
-import Alarms
-import Identifiers
+import Basics
 
 /// Planned work on the cluster: a restart, which also applies settings, an upgrade or a drill.
 package struct Chore: Hashable, Sendable {

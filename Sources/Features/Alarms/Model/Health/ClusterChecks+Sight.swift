@@ -1,5 +1,4 @@
-import Alarms
-import Identifiers
+import Basics
 
 /// What a node can judge from where it stands.
 extension ClusterChecks {

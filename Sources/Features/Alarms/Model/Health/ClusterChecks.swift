@@ -1,5 +1,4 @@
-import Alarms
-import Identifiers
+import Basics
 
 /// Finds cluster-wide problems from one node's view.
 struct ClusterChecks {

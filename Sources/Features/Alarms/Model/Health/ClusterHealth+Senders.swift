@@ -1,5 +1,4 @@
-import Alarms
-import Identifiers
+import Basics
 
 /// Whose turn it is to notify a channel: the leader's of group 0, and then that of the other nodes by id.
 extension ClusterHealth {

@@ -1,4 +1,4 @@
-package import Identifiers
+package import Basics
 
 /// All members as one of them sees them.
 package struct ClusterHealth: Hashable, Sendable {

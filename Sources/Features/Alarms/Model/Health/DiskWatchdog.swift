@@ -1,4 +1,4 @@
-import Identifiers
+import Basics
 
 /// Notices writes to the log's disk that do not return. Times are milliseconds in which the node was awake.
 struct DiskWatchdog: Sendable {

@@ -1,4 +1,4 @@
-import Identifiers
+import Basics
 
 /// The recent gaps between a peer's heartbeats, and how long a silence they justify (`docs/internals/raft.md`).
 struct ArrivalWindow: Sendable {

@@ -1,5 +1,4 @@
-package import Alarms
-import Identifiers
+import Basics
 
 extension Finding {
     private static let drillSuffix = "-drill"

@@ -1,5 +1,4 @@
-package import Alarms
-package import Identifiers
+package import Basics
 
 /// An action for the driver of a `HealthMonitor`.
 package enum HealthAction: Hashable, Sendable {

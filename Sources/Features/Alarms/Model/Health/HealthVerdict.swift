@@ -1,5 +1,4 @@
-import Alarms
-package import Identifiers
+package import Basics
 
 /// The verdict on the members: one is healthy if it has the data, as the leaders of its groups see it. Every node
 /// derives it from the same reports (`docs/internals/raft.md`).

@@ -1,5 +1,4 @@
-package import Alarms
-package import Identifiers
+package import Basics
 package import Records
 
 /// Whether a node is running, as far as is known.

@@ -1,5 +1,5 @@
+import Basics
 package import Gateway
-import Identifiers
 
 /// How the cluster is, as one node sees it. Nothing else judges that: routes, metrics, commands and pages only show it.
 package struct Judgement: Sendable {

@@ -1,5 +1,4 @@
-import Alarms
-import Identifiers
+import Basics
 
 extension NodeID {
     /// The source of alarms about the node.

@@ -1,5 +1,4 @@
-package import Alarms
-package import Identifiers
+package import Basics
 
 /// Everything that a node measures for its `HealthMonitor`.
 package struct NodeFacts: Sendable {

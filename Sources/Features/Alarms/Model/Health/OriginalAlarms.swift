@@ -1,5 +1,4 @@
-package import Alarms
-package import Identifiers
+package import Basics
 
 /// Clears the alarms of a cluster that a restored copy has replaced. They go by the original's name, and the copy may
 /// never have heard of them, so they pass by its registry.

@@ -1,5 +1,3 @@
-import Alarms
-
 /// A schedule or trigger whose work does not happen as it should.
 package struct ScheduleLapse: Hashable, Sendable {
     package enum Kind: Hashable, Sendable {

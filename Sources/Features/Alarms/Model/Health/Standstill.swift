@@ -1,5 +1,4 @@
-import Alarms
-import Identifiers
+import Basics
 
 /// Finds the groups that have a leader, and yet can commit nothing. Times are milliseconds in which the node was awake.
 struct StandstillDetector: Sendable {

@@ -1,5 +1,4 @@
-import Alarms
-package import Identifiers
+package import Basics
 
 /// Decides whether a node can stop now: every group must keep a quorum that is up to date, and can elect a leader.
 ///

@@ -1,5 +1,4 @@
-package import Alarms
-package import Identifiers
+package import Basics
 
 /// The alarms that a takeover causes, for `HealthMonitor.submit`.
 package enum TakeoverNews {

@@ -1,5 +1,5 @@
 import BPMNModel
-import ClusterAdminCommands
+import ClusterAdminFeature
 import CommandLineClient
 import JSON
 

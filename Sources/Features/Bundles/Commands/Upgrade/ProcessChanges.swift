@@ -1,4 +1,4 @@
-import ClusterAdminCommands
+import ClusterAdminFeature
 import JSON
 
 /// A changed default, and the steps that it may affect.

@@ -1,4 +1,4 @@
-package import ClusterAdminCommands
+package import ClusterAdminFeature
 import CommandLineClient
 import Databases
 import JSON

@@ -2,7 +2,7 @@ import BPMNModel
 import BPMNParsing
 import BuiltInJobs
 import Bundles
-package import ClusterAdminCommands
+package import ClusterAdminFeature
 import CommandLineClient
 import JSON
 

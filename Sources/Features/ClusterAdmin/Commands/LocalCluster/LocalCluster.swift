@@ -1,8 +1,8 @@
 import CommandLineClient
 import Glibc
 import ProcessKit
-import StorageFiles
 import Synchronization
+import System
 
 /// A cluster whose nodes all run on this machine, as processes of their own: to try it out and to kill one.
 struct LocalCluster: Sendable {

@@ -1,5 +1,4 @@
-import Hashing
-package import Identifiers
+package import Basics
 package import Records
 package import StateMachine
 

@@ -1,4 +1,4 @@
-import Hashing
+import Basics
 package import Records
 package import StateMachine
 

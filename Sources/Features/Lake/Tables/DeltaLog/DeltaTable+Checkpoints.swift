@@ -1,6 +1,5 @@
 import FileStores
 import JSON
-import Parquet
 import ProcessKit
 
 extension DeltaTable {

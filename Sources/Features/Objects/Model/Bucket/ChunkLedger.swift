@@ -1,4 +1,4 @@
-package import Identifiers
+package import Basics
 
 /// The files of a bucket that one cluster does not need (`docs/internals/objects.md`). A file is deleted when every
 /// cluster that uses the bucket has released it.

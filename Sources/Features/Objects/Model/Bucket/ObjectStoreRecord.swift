@@ -1,4 +1,4 @@
-import Identifiers
+import Basics
 package import Records
 package import StateMachine
 

@@ -1,4 +1,4 @@
-package import Identifiers
+package import Basics
 
 /// The nodes that must store every chunk: the members of the group that has the objects.
 package struct ChunkHolders: Hashable, Sendable {

@@ -1,4 +1,4 @@
-import Hashing
+import Basics
 
 /// A chunk's identity: the SHA-256 of its bytes, in hexadecimal. It is safe as a file name.
 package struct ChunkName: Hashable, Comparable, Sendable, CustomStringConvertible {

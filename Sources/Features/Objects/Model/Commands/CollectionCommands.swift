@@ -1,4 +1,4 @@
-package import Identifiers
+package import Basics
 import ProcessEngine
 package import Records
 package import StateMachine

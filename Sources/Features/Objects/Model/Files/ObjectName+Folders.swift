@@ -1,4 +1,4 @@
-import Hashing
+import Basics
 import Records
 package import StateMachine
 

@@ -1,6 +1,6 @@
 import BPMNParsing
 import JSON
-import PluginManifest
+import JobSchema
 
 /// Steps like `acme.hello`. They compile alike whatever is installed, so a bundle's model does not depend on it.
 extension Compiler {

@@ -2,7 +2,7 @@ import BPMNParsing
 import FEEL
 import FEELChecking
 import JSON
-import PluginManifest
+import JobSchema
 
 /// Turns a bundle into a model in one pass. It continues after an error, so that one run reports every fault. Its
 /// result is valid only if there are no findings.

@@ -1,4 +1,4 @@
-import Encodings
+import Basics
 
 /// An element of the model that is being written.
 package struct XMLElement {

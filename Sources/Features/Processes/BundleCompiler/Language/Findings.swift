@@ -1,6 +1,6 @@
 import BPMNParsing
+import Basics
 import JSON
-import Suggestions
 
 /// The errors in one file.
 struct Findings {

@@ -1,7 +1,7 @@
+import Basics
 package import FEELChecking
 package import JSON
 package import JobSchema
-import Suggestions
 
 /// Compares the arguments of a built-in job with its declaration, and checks the expressions that the runner will
 /// evaluate. Bundles and models share it.

@@ -1,5 +1,4 @@
 import JobSchema
-import PluginManifest
 
 /// Bounds on a bundle, so that a hostile file costs neither time nor memory.
 enum BundleLimits {

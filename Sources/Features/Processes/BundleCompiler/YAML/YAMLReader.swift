@@ -1,6 +1,6 @@
 import BPMNParsing
+import Basics
 import CYaml
-import Encodings
 
 /// Why a file could not be read as YAML. Reading stops at the first one.
 struct YAMLFailure: Error {

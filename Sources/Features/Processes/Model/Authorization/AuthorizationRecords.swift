@@ -1,4 +1,4 @@
-package import Identifiers
+package import Basics
 package import Records
 
 /// Records that a model's rules allowed an action. A denial changes nothing in the group, and is in the audit log

@@ -1,4 +1,4 @@
-import Identifiers
+import Basics
 import Records
 
 /// The permissions on which a batch operation rests that has not ended.

@@ -1,4 +1,4 @@
-import Identifiers
+import Basics
 import Records
 
 /// Runs operations on many instances, across groups. Each item is a separate command, so other work can run in between,

@@ -1,4 +1,4 @@
-import Identifiers
+import Basics
 package import Records
 
 /// Transfers between groups about a batch operation (`docs/internals/groups.md`).

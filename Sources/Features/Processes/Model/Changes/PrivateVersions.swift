@@ -1,5 +1,5 @@
 import BPMNModel
-import Identifiers
+import Basics
 import Records
 
 /// A private version is a definition that only the group of its instance has. It is stored as deleted, so nothing

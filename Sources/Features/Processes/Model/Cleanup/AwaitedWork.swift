@@ -1,5 +1,5 @@
 import BPMNModel
-import Identifiers
+import Basics
 import Records
 
 /// Lets a bundle's interruption wait for the jobs at work, so that no effect comes after its cleanup or escapes it.

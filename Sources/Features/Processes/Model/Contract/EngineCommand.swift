@@ -1,4 +1,4 @@
-package import Identifiers
+package import Basics
 import Records
 
 /// A client's command to the engine, which runs as steps of an `Execution`.

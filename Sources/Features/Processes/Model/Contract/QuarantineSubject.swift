@@ -1,4 +1,4 @@
-package import Identifiers
+package import Basics
 package import Records
 
 /// The kinds of work that the engine can quarantine.

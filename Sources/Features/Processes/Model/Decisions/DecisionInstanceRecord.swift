@@ -1,4 +1,4 @@
-package import Identifiers
+package import Basics
 package import Records
 
 /// One decision as it was evaluated. An evaluation has one for the requested decision and one for each that it

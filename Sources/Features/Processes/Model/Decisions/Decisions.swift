@@ -1,6 +1,6 @@
+import Basics
 import DMN
 import FEEL
-import Identifiers
 import Records
 
 /// Evaluates DMN decisions.

@@ -1,4 +1,4 @@
-package import Identifiers
+package import Basics
 package import Records
 
 /// What the engine reads from deployed files other than process models. All of these need feature level 2.

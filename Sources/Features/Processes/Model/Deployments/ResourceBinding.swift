@@ -1,5 +1,5 @@
 package import BPMNModel
-import Identifiers
+import Basics
 import JSON
 import Records
 

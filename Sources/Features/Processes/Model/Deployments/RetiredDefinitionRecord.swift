@@ -1,4 +1,4 @@
-package import Identifiers
+package import Basics
 package import Records
 
 /// A version of a process that neither events nor clients start any more. Its instances run on, and call activities,

@@ -1,5 +1,5 @@
 import BPMNModel
-import Identifiers
+import Basics
 import Records
 
 /// Retires processes as a part of a deployment, so that no event starts both a process and its successor, or neither.

@@ -1,5 +1,5 @@
 package import BPMNModel
-import Identifiers
+import Basics
 import Records
 
 /// Recognises a renamed process, which takes over the messages of its former id (`docs/internals/engine.md`).

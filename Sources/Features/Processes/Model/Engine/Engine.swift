@@ -1,5 +1,5 @@
 import BPMNModel
-package import Identifiers
+package import Basics
 import Records
 
 /// The process engine of one group. It caches compiled definitions and cluster variables. Commands and events define

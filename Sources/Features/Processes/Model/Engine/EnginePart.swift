@@ -1,5 +1,5 @@
 import BPMNModel
-import Identifiers
+import Basics
 import Records
 
 /// A part's reference to the execution. It is opaque outside this file, so a part can reach only what the protocols in

@@ -1,6 +1,6 @@
 import BPMNModel
+import Basics
 import FEEL
-import Identifiers
 import Records
 
 /// The instance a step belongs to, read once per command.

@@ -1,4 +1,4 @@
-import Identifiers
+import Basics
 
 /// The receipts of the engine's commands.
 extension Receipt {

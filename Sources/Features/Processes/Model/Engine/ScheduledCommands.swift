@@ -1,4 +1,4 @@
-package import Identifiers
+package import Basics
 import Records
 
 /// Internal commands: those that a leader runs when they are due, and those between groups.

@@ -1,6 +1,6 @@
 import BPMNModel
+import Basics
 import FEEL
-import Identifiers
 import Records
 
 /// Records the expressions that have failed where null is accepted. Where it is not, an incident has the reason.

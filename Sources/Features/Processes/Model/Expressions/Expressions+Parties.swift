@@ -1,6 +1,6 @@
 import BPMNModel
+import Basics
 import FEEL
-import Identifiers
 
 extension Expressions {
     /// `startedBy()` or `completedBy(id)`; nil for any other name. Outside an instance, both return null.

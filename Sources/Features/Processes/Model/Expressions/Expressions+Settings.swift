@@ -1,6 +1,6 @@
 import BPMNModel
+import Basics
 import FEEL
-import Identifiers
 
 /// Evaluates the settings of user tasks, such as assignees and due dates.
 extension Expressions {

@@ -1,4 +1,4 @@
-package import Identifiers
+package import Basics
 package import Records
 
 /// An expression that has failed in an instance, which went on with null. Whoever may read the instance may read this,

@@ -1,4 +1,4 @@
-import Identifiers
+import Basics
 import Records
 
 /// Changes the number of groups, and brings an added one up to date (`docs/internals/groups.md`).

@@ -1,4 +1,4 @@
-package import Identifiers
+package import Basics
 package import Records
 
 /// A transfer to another group, resent until it is acknowledged.

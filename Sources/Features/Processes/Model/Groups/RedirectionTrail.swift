@@ -1,4 +1,4 @@
-package import Identifiers
+package import Basics
 
 /// Decides which group a gateway tries next when groups redirect a request (`docs/internals/groups.md`).
 package struct RedirectionTrail: Sendable {

@@ -1,4 +1,4 @@
-package import Identifiers
+package import Basics
 package import Records
 
 /// An instance that the first group of instances asks another group to start (`docs/internals/groups.md`).

@@ -1,5 +1,5 @@
 import BPMNModel
-package import Identifiers
+package import Basics
 import Records
 
 /// Timers, signals and schedules fire in the first group of instances, which sends each start to a slot. Slots follow

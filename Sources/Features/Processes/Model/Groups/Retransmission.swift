@@ -1,4 +1,4 @@
-import Identifiers
+import Basics
 import Records
 
 /// Resends transfers that other groups have not acknowledged.

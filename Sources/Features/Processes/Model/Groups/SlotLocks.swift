@@ -1,4 +1,4 @@
-import Identifiers
+import Basics
 import Records
 
 /// Names that only one running instance of a process may have: the correlation key that started it, and a unique

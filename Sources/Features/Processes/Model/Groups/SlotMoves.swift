@@ -1,4 +1,4 @@
-import Identifiers
+import Basics
 import Records
 
 /// Moves slots to another group (`docs/internals/groups.md`). The source keeps serving them while it copies their rows,

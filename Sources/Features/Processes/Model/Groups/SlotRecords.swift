@@ -1,4 +1,4 @@
-import Identifiers
+import Basics
 package import Records
 
 /// A name that a running instance in another group holds. The group's own instances need no such row.

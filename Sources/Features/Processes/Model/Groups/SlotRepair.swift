@@ -1,4 +1,4 @@
-package import Identifiers
+package import Basics
 import Records
 
 /// Gives every slot exactly one group again after a recovery has lost transfers, which may include a handover

@@ -1,4 +1,4 @@
-import Identifiers
+import Basics
 package import Records
 
 /// Transfers about slots (`docs/internals/groups.md`).

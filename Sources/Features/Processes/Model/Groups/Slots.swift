@@ -1,4 +1,4 @@
-import Identifiers
+import Basics
 import Records
 
 /// Routes correlation keys and business ids to the group that owns their slot, and moves slots

@@ -1,4 +1,4 @@
-import Identifiers
+import Basics
 import Records
 
 /// Sends transfers to other groups through the outbox, and applies those that arrive.

@@ -1,4 +1,4 @@
-package import Identifiers
+package import Basics
 package import Records
 
 /// A tombstone for an ended instance. Each member removes the instance from its own history, and does so again if a

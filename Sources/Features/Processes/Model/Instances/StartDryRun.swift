@@ -1,5 +1,5 @@
 import BPMNModel
-import Identifiers
+import Basics
 package import Records
 
 extension Command {

@@ -1,4 +1,4 @@
-import Identifiers
+import Basics
 package import Records
 
 /// A runner says that its attempt is about to have an effect, or that it has had none after all.

@@ -1,4 +1,4 @@
-import Identifiers
+import Basics
 import InstanceRecords
 package import Records
 package import StateMachine

@@ -1,4 +1,4 @@
-import Identifiers
+import Basics
 package import Records
 
 /// The outcome of a job that has ended while its instance was suspended. It takes effect when that is resumed.

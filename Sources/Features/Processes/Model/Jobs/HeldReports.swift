@@ -1,4 +1,4 @@
-import Identifiers
+import Basics
 import Records
 
 /// Keeps the outcome of a job whose instance is suspended, because dropping it would make the job run again.

@@ -1,5 +1,5 @@
 import BPMNModel
-import Identifiers
+import Basics
 import InstanceRecords
 import JSON
 import Records

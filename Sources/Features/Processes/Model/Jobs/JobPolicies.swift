@@ -1,5 +1,5 @@
 import BPMNModel
-import Identifiers
+import Basics
 import Records
 
 /// Applies a job's policy to its attempts (`docs/internals/runners.md`). Jobs without a policy skip this code.

@@ -1,4 +1,4 @@
-import Identifiers
+import Basics
 import Records
 
 /// Keeps the jobs that were activated under an idempotency key for the client's latest attempt, and releases those

@@ -1,5 +1,5 @@
 import BPMNModel
-import Identifiers
+import Basics
 import Records
 
 /// Creates jobs, hands them to workers and takes their outcomes.

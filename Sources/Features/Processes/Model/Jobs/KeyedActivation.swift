@@ -1,4 +1,4 @@
-package import Identifiers
+package import Basics
 package import Records
 
 /// One attempt at an activation under a client's idempotency key.

@@ -1,5 +1,4 @@
-import Hashing
-import Identifiers
+import Basics
 package import Records
 
 /// The secret with which a group signs lease tokens. It is one row, so that an activation stores nothing for its token.

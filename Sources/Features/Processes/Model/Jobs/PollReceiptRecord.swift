@@ -1,4 +1,4 @@
-package import Identifiers
+package import Basics
 package import Records
 
 /// The receipt of an activation with numbered attempts. Workers make one with every poll, so unlike those of other

@@ -1,4 +1,4 @@
-import Identifiers
+import Basics
 import Records
 
 /// Expressions that have failed outside of the engine, in a connector. Commands carry them as one text.

@@ -1,4 +1,4 @@
-package import Identifiers
+package import Basics
 import Records
 
 /// A node's long poll for available jobs. It activates and changes nothing (`docs/internals/runners.md`).

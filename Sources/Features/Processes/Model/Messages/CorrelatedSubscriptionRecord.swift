@@ -1,4 +1,4 @@
-package import Identifiers
+package import Basics
 package import Records
 
 /// Records that a message was correlated to a subscription or a start event.

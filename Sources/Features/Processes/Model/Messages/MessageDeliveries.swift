@@ -1,4 +1,4 @@
-import Identifiers
+import Basics
 import Records
 
 /// Correlates messages with instances in other groups (`docs/internals/groups.md`). A slot's group buffers its messages

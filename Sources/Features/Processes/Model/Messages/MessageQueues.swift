@@ -1,4 +1,4 @@
-import Identifiers
+import Basics
 import Records
 
 /// Only one message per correlation key is in transit to a process at a time, so that none is overtaken. The order is:

@@ -1,5 +1,5 @@
 import BPMNModel
-import Identifiers
+import Basics
 import Records
 
 /// Publishes, buffers and correlates messages in this group. A process is known by its `Recipient` here.

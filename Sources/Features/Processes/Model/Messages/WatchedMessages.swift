@@ -1,4 +1,4 @@
-import Identifiers
+import Basics
 import Records
 
 /// The observer of messages is in the first group of instances, while messages are published in the groups of their

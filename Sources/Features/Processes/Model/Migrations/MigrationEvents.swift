@@ -1,5 +1,5 @@
 import BPMNModel
-package import Identifiers
+package import Basics
 package import Records
 
 extension EngineEvents {

@@ -1,4 +1,4 @@
-import Identifiers
+import Basics
 import Records
 
 /// Which group works on a migration by rule, and how fast.

@@ -1,4 +1,4 @@
-import Identifiers
+import Basics
 package import Records
 
 /// Creates a batch operation that migrates by rule. Its items follow as for any other operation.

@@ -1,4 +1,4 @@
-import Identifiers
+import Basics
 package import Records
 
 /// What a migration by rule is asked to do.

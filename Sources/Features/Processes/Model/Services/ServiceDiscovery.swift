@@ -1,6 +1,6 @@
 import BPMNModel
+import Basics
 import FEEL
-import Identifiers
 import JSON
 import Records
 import ServiceDescriptions

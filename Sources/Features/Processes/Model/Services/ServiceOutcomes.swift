@@ -1,5 +1,5 @@
 import BPMNModel
-import Identifiers
+import Basics
 import JSON
 import Records
 import ServiceDescriptions

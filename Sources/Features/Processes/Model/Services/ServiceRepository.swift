@@ -1,5 +1,5 @@
+import Basics
 import FEEL
-import Identifiers
 import JSON
 package import Records
 import ServiceDescriptions

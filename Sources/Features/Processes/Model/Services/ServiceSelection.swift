@@ -1,7 +1,7 @@
 import BPMNModel
+import Basics
 import DMN
 import FEEL
-import Identifiers
 import JSON
 import Records
 import ServiceDescriptions

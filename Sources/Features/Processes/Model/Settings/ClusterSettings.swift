@@ -1,4 +1,4 @@
-import Identifiers
+import Basics
 import Records
 
 /// Changes the settings that all groups share: cluster variables, global task listeners and the engine's options.

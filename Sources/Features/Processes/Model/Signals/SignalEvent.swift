@@ -1,6 +1,6 @@
 import BPMNModel
+import Basics
 import FEEL
-import Identifiers
 import Records
 
 /// Waits for a signal, starts instances by one, or broadcasts one to all current subscriptions. Nothing is buffered.

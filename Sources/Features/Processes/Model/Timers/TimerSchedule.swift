@@ -1,6 +1,6 @@
 import BPMNModel
+import Basics
 import FEEL
-import Identifiers
 
 /// When a timer is due, and how it repeats.
 struct TimerSchedule {

@@ -1,5 +1,5 @@
 import BPMNModel
-import Identifiers
+import Basics
 
 /// Fires timers and continues stored steps.
 struct Timers: EnginePart, EmitsEvents, QueuesSteps, UsesTransaction, UsesMessageWaits, UsesRemoteStarts,

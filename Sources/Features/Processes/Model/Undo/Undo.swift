@@ -1,5 +1,5 @@
 import BPMNModel
-import Identifiers
+import Basics
 import Records
 
 /// Runs the handlers of an abort: that of a region, of a canceled instance, or of a provider that is given up

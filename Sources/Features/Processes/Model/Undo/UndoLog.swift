@@ -1,6 +1,6 @@
 import BPMNModel
+import Basics
 import FEEL
-import Identifiers
 import Records
 
 /// Records what an abort needs beyond plain BPMN: the inputs and outputs of each completion, each iteration of a loop,

@@ -1,4 +1,4 @@
-import Identifiers
+import Basics
 import Records
 
 /// An element instance that a termination waits for, unless the compensation is abandoned: the scope of one handler, a

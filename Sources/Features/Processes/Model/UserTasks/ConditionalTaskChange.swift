@@ -1,4 +1,4 @@
-import Identifiers
+import Basics
 package import Records
 
 /// Changes a user task unless its priority or dates differ from those that the client has seen.

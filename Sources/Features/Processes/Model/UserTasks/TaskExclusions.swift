@@ -1,5 +1,5 @@
 import BPMNModel
-import Identifiers
+import Basics
 import Records
 
 /// Keeps the requester and other approvers from a task with `thalweg:exclude`. This binds administrators too.

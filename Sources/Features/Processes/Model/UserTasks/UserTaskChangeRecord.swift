@@ -1,5 +1,5 @@
 import BPMNModel
-package import Identifiers
+package import Basics
 package import Records
 
 /// A pending change of a user task, applied once its listeners have accepted it. Until then the task's own row is

@@ -1,6 +1,6 @@
 import BPMNModel
+import Basics
 import FEEL
-import Identifiers
 
 /// Assigns, updates and completes user tasks, and asks their listeners.
 struct UserTasks: EnginePart, EmitsEvents, UsesTransaction, UsesDataTypes, UsesIncidents, UsesJobs, UsesLifecycle,

@@ -1,5 +1,5 @@
+import Basics
 import FEEL
-import Identifiers
 import Records
 
 /// What expressions see under the name `camunda`, by tenant. Reading all cluster variables for each expression would

@@ -1,4 +1,4 @@
-import Identifiers
+import Basics
 import StateMachine
 
 /// Decides which runner does a job that uses local folders, or that a runner has declined

@@ -1,5 +1,5 @@
+import Basics
 import FEEL
-import Identifiers
 import JSON
 import ProcessEngine
 import StateMachine

@@ -1,4 +1,4 @@
-import Identifiers
+import Basics
 import StateMachine
 
 /// Says in the state of a schedule why nothing can fire it, or at which limit it waits.

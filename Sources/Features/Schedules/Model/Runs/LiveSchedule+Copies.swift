@@ -1,5 +1,4 @@
-import Hashing
-import Identifiers
+import Basics
 import Records
 import StateMachine
 

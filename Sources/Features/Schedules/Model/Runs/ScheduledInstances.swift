@@ -1,5 +1,5 @@
+import Basics
 import FEEL
-import Identifiers
 import ProcessEngine
 import Records
 import StateMachine

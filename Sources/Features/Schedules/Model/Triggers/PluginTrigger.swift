@@ -1,5 +1,5 @@
 import JSON
-import PluginManifest
+import JobSchema
 import StateMachine
 
 /// Starts a run for each event that a plug-in reports. The runner checks `with` against the trigger's schema.

@@ -1,5 +1,4 @@
-import Encodings
-import Hashing
+import Basics
 import JSON
 import StateMachine
 

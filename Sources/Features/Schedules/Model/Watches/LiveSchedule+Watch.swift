@@ -1,5 +1,4 @@
-import Hashing
-import Identifiers
+import Basics
 import JSON
 import Records
 import Runners

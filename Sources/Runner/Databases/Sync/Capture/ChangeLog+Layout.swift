@@ -1,5 +1,4 @@
-import Databases
-import Hashing
+import Basics
 
 extension ChangeLog {
     /// What the catalogue shows of changes that fire no trigger.

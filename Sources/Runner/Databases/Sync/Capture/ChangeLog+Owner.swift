@@ -1,4 +1,3 @@
-import Databases
 import JobKit
 
 /// A reader deletes what it has read, so two clusters must not share a change table.

@@ -1,5 +1,3 @@
-import Databases
-
 /// The statements that create a change table and its triggers.
 ///
 /// A trigger must never fail the application's write. If the key no longer fits the change table, because a column has

@@ -1,5 +1,4 @@
-import Databases
-import Hashing
+import Basics
 import JobKit
 
 /// A table in which generated triggers record the keys of changed rows, for one reader.

@@ -1,4 +1,3 @@
-import Databases
 import JSON
 package import JobKit
 

@@ -1,4 +1,3 @@
-import Databases
 import JobKit
 
 /// Where the next run starts to read a table in the mode `watermark`.

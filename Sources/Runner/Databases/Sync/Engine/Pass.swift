@@ -1,4 +1,3 @@
-import Databases
 import JobKit
 
 /// One walk over the rows of a table that may differ.
@@ -23,7 +22,7 @@ struct Pass {
     }
 
     struct Page {
-        var rows: [Row]
+        var rows: [KeyedRow]
         /// Where the next page starts; nil after the last.
         var next: Key?
         var entries: [ChangeLog.Entry] = []
@@ -98,13 +97,13 @@ struct Pass {
             let condition: SQL = "thalweg_operation in (\(kinds)) and thalweg_sequence > \(after)"
             let entries = try log.entries(where: condition, limit: size, key: end.key, in: session)
             var seen = Set<Key>()
-            let rows = entries.filter { seen.insert($0.key).inserted }.map { Row(key: $0.key) }
+            let rows = entries.filter { seen.insert($0.key).inserted }.map { KeyedRow(key: $0.key) }
             let next = entries.count < size ? nil : entries.last.map { Key([$0.sequence]) }
             return Page(rows: rows, next: next, entries: entries)
         case .quarantine(let keys):
             let start = Int(last?.values.first?.integer ?? 0)
             let next = start + size < keys.count ? Key([.integer(Int64(start + size))]) : nil
-            return Page(rows: keys.dropFirst(start).prefix(size).map { Row(key: $0) }, next: next)
+            return Page(rows: keys.dropFirst(start).prefix(size).map { KeyedRow(key: $0) }, next: next)
         }
     }
 
@@ -126,7 +125,7 @@ struct Pass {
             let present = try reconciler.read(pairs.map { $0[side] }, side, .keys)
             missing.formUnion(pairs.indices.filter { present[pairs[$0][side]] == nil })
         }
-        return Page(rows: missing.sorted().map { Row(key: pairs[$0].source) }, next: next, visited: pairs.count)
+        return Page(rows: missing.sorted().map { KeyedRow(key: pairs[$0].source) }, next: next, visited: pairs.count)
     }
 
     /// Target rows without a key do not come from the source.

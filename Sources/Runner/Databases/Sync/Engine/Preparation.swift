@@ -1,4 +1,3 @@
-import Databases
 import JobKit
 
 /// The start of a run: creates what is missing, and finds out whether all rows must be compared.

@@ -1,5 +1,3 @@
-import Databases
-
 /// Rows that refer to each other can only be written, and deleted, in two steps.
 extension Reconciler {
     /// Leaves references to rows that are still missing as they are, which for a new row is null.

@@ -1,9 +1,8 @@
-import Databases
 import JobKit
 
 /// Finds the counterpart of each row.
 extension Reconciler {
-    func paired(_ seeds: ArraySlice<Row>) throws -> [Item] {
+    func paired(_ seeds: ArraySlice<KeyedRow>) throws -> [Item] {
         let far = pass.side.other
         var items = try located(seeds)
         try addFarKeys(&items)
@@ -20,7 +19,7 @@ extension Reconciler {
     }
 
     /// With the rows of the pass's own side, if they are copied.
-    func located(_ seeds: ArraySlice<Row>) throws -> [Item] {
+    func located(_ seeds: ArraySlice<KeyedRow>) throws -> [Item] {
         let near = pass.side
         let own = try read(seeds.filter { $0.values == nil }.map(\.key), near)
         var items = seeds.map { seed in
@@ -33,7 +32,7 @@ extension Reconciler {
         }
         guard table.isFiltered else { return items }
         let present = items.indices.filter { items[$0].rows[near] != nil }
-        let rows = present.map { Row(key: seeds[seeds.startIndex + $0].key, values: items[$0].rows[near]) }
+        let rows = present.map { KeyedRow(key: seeds[seeds.startIndex + $0].key, values: items[$0].rows[near]) }
         for (index, verdict) in zip(present, try table.verdicts(on: rows, definition, in: sessions.source)) {
             switch verdict {
             case .copied: break

@@ -1,4 +1,3 @@
-import Databases
 import JobKit
 
 /// Keys that differ, but that a database takes for the same, like `abc` and `ABC`. Such a row is updated in place: a
@@ -43,7 +42,7 @@ extension Reconciler {
         let own = table.ends[pass.side].key
         guard own.map(\.kind) == table.ends[pass.side.other].key.map(\.kind) else { return nil }
         let twin = own.key(key.values)
-        return try located([Row(key: twin)]).contains { $0.rows[pass.side] != nil } ? twin : nil
+        return try located([KeyedRow(key: twin)]).contains { $0.rows[pass.side] != nil } ? twin : nil
     }
 
     /// Keeps a row from being deleted whose new spelling has not been written yet.
@@ -58,7 +57,7 @@ extension Reconciler {
         // Keys of other types could fail the lookup, and with it PostgreSQL's transaction.
         guard end.dialect != .postgres || !table.isLinked else { return }
         let waiting = held.keys.filter { $0.side == .source }.map(\.key)
-        let present = try located(waiting.map { Row(key: $0) }[...]).filter { $0.rows.source != nil }
+        let present = try located(waiting.map { KeyedRow(key: $0) }[...]).filter { $0.rows.source != nil }
         let keys = try present.compactMap(\.keys.source).map { try table.translations.source.key.apply(to: $0) }
             .filter { $0.problem == nil }.map { end.key.key($0.values) }
         let wanted = try end.rows(keys, .keys, isLenient: true, in: sessions.target)

@@ -1,5 +1,3 @@
-import Databases
-
 /// Carries out the decisions.
 extension Reconciler {
     func apply(_ items: [Item]) throws -> Outcome {

@@ -1,5 +1,4 @@
-import Databases
-import Hashing
+import Basics
 import JSON
 import JobKit
 
@@ -93,7 +92,7 @@ struct Reconciler {
     var reading: Endpoint.Reading { definition.isTwoWay && !isDry ? .lockedRows : .rows }
 
     /// Rows that a database refuses are found by halving.
-    func reconcile(_ rows: [Row]) throws -> Outcome {
+    func reconcile(_ rows: [KeyedRow]) throws -> Outcome {
         var (outcome, added) = (Outcome(), 0)
         var rest = rows.isEmpty ? [] : [rows[...]]
         // A constraint that is checked only by the commit could not be traced to its row.
@@ -140,7 +139,7 @@ struct Reconciler {
         if !early.isEmpty { outcome.hasDeferred = true }
     }
 
-    private func outcome(of row: Row, refusedWith error: DatabaseError) throws -> Outcome {
+    private func outcome(of row: KeyedRow, refusedWith error: DatabaseError) throws -> Outcome {
         var (outcome, isGone) = (Outcome(), false)
         let place = Quarantine.Place(side: pass.side, key: row.key)
         // The pass that deletes or writes the row will report it.

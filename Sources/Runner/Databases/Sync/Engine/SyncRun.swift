@@ -1,4 +1,3 @@
-import Databases
 import JSON
 import JobKit
 import JobSchema
@@ -152,7 +151,7 @@ final class SyncRun {
 
     /// Records the children of changed rows as changed, since they may have to leave or return. The parents' entries
     /// are deleted only afterwards, so a crash loses nothing.
-    private func touchChildren(of rows: [Row], in table: TablePair, _ source: any DatabaseSession) throws {
+    private func touchChildren(of rows: [KeyedRow], in table: TablePair, _ source: any DatabaseSession) throws {
         for child in tables {
             guard let log = logs[Capture(side: .source, table: child.definition.names.source)] else { continue }
             for parent in child.parents where parent.table.id == table.id {

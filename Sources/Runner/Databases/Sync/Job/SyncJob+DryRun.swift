@@ -1,4 +1,3 @@
-import Databases
 package import JSON
 package import JobKit
 

@@ -1,5 +1,3 @@
-import Databases
-
 /// Two rows that belong together.
 struct Link: Codable, Equatable {
     let table: String

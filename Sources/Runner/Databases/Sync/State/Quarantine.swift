@@ -1,5 +1,4 @@
-import Databases
-import Hashing
+import Basics
 import JSON
 import JobKit
 

@@ -1,5 +1,3 @@
-import Databases
-
 /// What the source remembers of a sync in the mode `changes`.
 ///
 /// A batch sets `begun`, commits in the target, and then sets `finished`. So the target's number is always between the

@@ -1,4 +1,3 @@
-import Databases
 import Foundation
 import JSON
 import JobKit

@@ -1,4 +1,3 @@
-import Databases
 import JSON
 
 /// A column, and when two values are the same to it. Databases spell the same value differently.

@@ -1,4 +1,3 @@
-import Databases
 import JobKit
 
 /// Works out which columns of a table are read, which are written, and where each value comes from.

@@ -1,7 +1,6 @@
-import Databases
 import JobKit
 
-struct Row {
+struct KeyedRow {
     let key: Key
     /// Nil if it has not been read.
     var values: [SQLValue]?
@@ -39,7 +38,7 @@ struct Endpoint {
     ///
     /// - Returns: also the position to continue after; nil at the end.
     func scan(after last: Key?, where filter: SQL?, limit: Int, _ reading: Reading, in session: any DatabaseSession)
-        throws -> (rows: [Row], next: Key?)
+        throws -> (rows: [KeyedRow], next: Key?)
     {
         let conditions = [filter, last.map(isAfter)].compactMap { $0 }.map { condition -> SQL in "(\(condition))" }
         let clause: SQL = conditions.isEmpty ? "" : "where \(SQL(joining: conditions, with: " and "))"
@@ -69,7 +68,7 @@ struct Endpoint {
 
     /// It may return more, such as rows that differ in case only.
     func rows(where columns: [Column], isOneOf keys: [Key], _ reading: Reading, in session: any DatabaseSession) throws
-        -> [Row]
+        -> [KeyedRow]
     {
         var bytes = 0
         let conditions = Self.range(of: keys, columns).map { [$0] } ?? Self.conditions(for: keys, columns)
@@ -88,7 +87,7 @@ struct Endpoint {
         also extras: [SQL] = [],
         _ bytes: inout Int,
         _ session: any DatabaseSession
-    ) throws -> (rows: [Row], extras: [SQLValue]) {
+    ) throws -> (rows: [KeyedRow], extras: [SQLValue]) {
         let names = reading == .keys ? key.names : key.names + columns.names
         let labelled = extras.enumerated().map { place, extra -> SQL in "\(extra) as \(name: "thalweg_\(place)")" }
         let list = SQL(joining: ["\(names: names)"] + labelled)
@@ -96,12 +95,12 @@ struct Endpoint {
         let cursor = try session.query(
             "select \(list) from \(table.name) \(clauses) \(reading == .lockedRows ? lock : "")"
         )
-        var (rows, last) = ([Row](), [SQLValue]())
+        var (rows, last) = ([KeyedRow](), [SQLValue]())
         while let values = try cursor.next() {
             guard bytes <= BatchTooLarge.bytes else { throw BatchTooLarge() }
             for value in values { bytes += value.size }
             let others = reading == .keys ? nil : Array(values[key.count..<names.count])
-            rows.append(Row(key: key.key(values), values: others))
+            rows.append(KeyedRow(key: key.key(values), values: others))
             last = values
         }
         return (rows, last.suffix(extras.count))

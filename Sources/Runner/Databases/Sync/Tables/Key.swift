@@ -1,4 +1,3 @@
-import Databases
 import JSON
 
 /// The values that identify a row, in the form that `Column.keyForm` gives them.

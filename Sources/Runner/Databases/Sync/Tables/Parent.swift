@@ -1,4 +1,3 @@
-import Databases
 import JobKit
 
 /// A table that another one follows: a child is copied only while its parent is.
@@ -52,7 +51,7 @@ struct Parent {
     }
 
     /// Nil if the child has no parent.
-    func key(of row: Row) -> Key? {
+    func key(of row: KeyedRow) -> Key? {
         let all = row.key.values + (row.values ?? [])
         let values = zip(columns, places).map { $0.portable(all[$1]) }
         return values.contains(where: \.isNull) ? nil : table.ends.source.key.key(values)
@@ -72,7 +71,7 @@ struct Parent {
             found[row.key] = row.value
             spellings[key] = row.key
         }
-        let rows = found.map { Row(key: $0.key, values: $0.value) }
+        let rows = found.map { KeyedRow(key: $0.key, values: $0.value) }
         let judged = try table.verdicts(on: rows, definition, in: session)
         var verdicts = Dictionary(uniqueKeysWithValues: zip(rows.map(\.key), judged))
         for (given, stored) in spellings { verdicts[given] = verdicts[stored] }

@@ -1,4 +1,3 @@
-import Databases
 import JobKit
 
 /// Notices that the source's columns have changed.

@@ -1,5 +1,3 @@
-import Databases
-
 enum Side: String, Codable, CaseIterable {
     case source, target
 

@@ -1,5 +1,3 @@
-import Databases
-
 /// A nullable reference to a row that may be written later: to the same table, or backwards in a cycle of tables.
 struct LateReference {
     /// The places in `Endpoint.columns` that stay empty until then.

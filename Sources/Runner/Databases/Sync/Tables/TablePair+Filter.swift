@@ -1,4 +1,3 @@
-import Databases
 import JobKit
 
 /// Which rows of the source are copied: those that meet `where`, and whose parents in `follows` are copied.
@@ -12,7 +11,7 @@ extension TablePair {
     var isFiltered: Bool { filter != nil || !parents.isEmpty }
 
     /// - Parameter rows: of the source, with their values.
-    func verdicts(on rows: [Row], _ sync: Definition, in session: any DatabaseSession) throws -> [Verdict] {
+    func verdicts(on rows: [KeyedRow], _ sync: Definition, in session: any DatabaseSession) throws -> [Verdict] {
         var verdicts = try rows.map { row -> Verdict in
             do {
                 return try meetsFilter(row.key, row.values ?? [], sync) ? .copied : .excluded

@@ -1,4 +1,3 @@
-import Databases
 import JobKit
 
 /// A source table and its target, with the definition's names resolved to their columns.

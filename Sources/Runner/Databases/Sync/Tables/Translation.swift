@@ -1,5 +1,3 @@
-import Databases
-
 /// Turns a row or a key of one side into the values that the other side would store for it.
 struct Translation {
     /// Places count through the key and then the other columns.

@@ -1,7 +1,6 @@
-import HTTPMessages
+import Basics
 import JSON
 import JobKit
-import Suggestions
 
 /// One response of a paged list.
 struct Page {

@@ -1,4 +1,4 @@
-import Identifiers
+import Basics
 import Records
 
 /// Decides in group 1 which waiting jobs of all groups may run. It offers a job only when a worker asks for its type,

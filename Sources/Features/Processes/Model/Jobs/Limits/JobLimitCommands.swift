@@ -1,4 +1,4 @@
-package import Identifiers
+package import Basics
 package import Records
 
 /// Creates, replaces or removes a limit. It responds when every group has the change.

@@ -1,4 +1,4 @@
-import Identifiers
+import Basics
 package import Records
 
 /// One attempt at a job that is under a limit. The job's group and group 1 each have a copy.

@@ -1,4 +1,4 @@
-import Identifiers
+import Basics
 import Records
 
 /// Keeps the tickets of a group's jobs in step with the jobs, and group 1 informed of them.

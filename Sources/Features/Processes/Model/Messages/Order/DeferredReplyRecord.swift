@@ -1,4 +1,4 @@
-package import Identifiers
+package import Basics
 package import Records
 
 /// A reply, and one thing that it waits for. It is sent when its last row is gone.

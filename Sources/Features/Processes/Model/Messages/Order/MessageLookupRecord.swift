@@ -1,4 +1,4 @@
-package import Identifiers
+package import Basics
 package import Records
 
 /// A new subscription's question to the group of its slot: are messages buffered for it? The instance's tree takes no

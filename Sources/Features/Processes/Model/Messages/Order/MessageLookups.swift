@@ -1,4 +1,4 @@
-import Identifiers
+import Basics
 import Records
 
 /// Fetches buffered messages from another group, in the step in which one group would take them from its own buffer.

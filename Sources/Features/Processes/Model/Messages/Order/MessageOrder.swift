@@ -1,4 +1,4 @@
-import Identifiers
+import Basics
 import Records
 
 /// What one execution has to do so that messages behave as with one group (`docs/internals/groups.md`). It exists only

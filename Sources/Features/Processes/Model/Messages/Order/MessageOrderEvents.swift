@@ -1,4 +1,4 @@
-import Identifiers
+import Basics
 package import Records
 
 extension EngineEvents {

@@ -1,5 +1,5 @@
 import BPMNModel
-import Identifiers
+import Basics
 import Records
 
 /// A token whose step is postponed. Its element and flow are places in the model of its scope's instance.

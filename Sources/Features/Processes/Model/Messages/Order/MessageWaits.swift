@@ -1,4 +1,4 @@
-import Identifiers
+import Basics
 import Records
 
 /// Stops a tree of instances while it has an open lookup: its steps, its new jobs and the events that reach it are

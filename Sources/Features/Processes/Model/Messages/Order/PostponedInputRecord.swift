@@ -1,4 +1,4 @@
-package import Identifiers
+package import Basics
 package import Records
 
 /// What a tree of instances does once its lookups are answered: either steps and jobs, or one event.

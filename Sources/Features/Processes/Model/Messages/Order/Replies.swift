@@ -1,4 +1,4 @@
-import Identifiers
+import Basics
 import Records
 
 /// Defers a reply until its input has had all its effects, in every group. Whoever gets it then sees what they would
