@@ -34,6 +34,9 @@ import Testing
                     #expect(request.body.count == bytes && reply.status == status, "\(request.path): \(reply)")
                 }
             }
+            let read = #"{"after":"earliest","types":["thalweg.resource.deployed"]}"#
+            let events = try await server.call(.post("/thalweg/v1/events/read", read))["events"].arrayValue ?? []
+            #expect(Set(events.map { $0["data"].text("resourceName") }).count == files + 1)
         }
     }
 

@@ -33,14 +33,16 @@ final class EventRecorder: EventObserver {
             return true
         }
         let rows = transaction.state.rows(ClusterEventRecord.self)
-        var sequence = try rows.scan(isReversed: true, limit: 1).first?.id.rawValue ?? 0
-        for event in published {
+        let last = try rows.scan(isReversed: true, limit: 1).first?.id.rawValue ?? 0
+        let added = zip((last + 1)..., published).map { sequence, event in
             var writer = ByteWriter()
             event.write(to: &writer)
-            sequence += 1
-            let row = ClusterEventRecord(id: Key(sequence), time: transaction.now, content: writer.bytes)
-            try transaction.emit(ClusterEventKept(row))
+            return ClusterEventRecord(id: Key(sequence), time: transaction.now, content: writer.bytes)
         }
+        if transaction.featureLevel >= ClusterEventsKept.since, let together = ClusterEventsKept(added) {
+            return try transaction.emit(together)
+        }
+        for row in added { try transaction.emit(ClusterEventKept(row)) }
     }
 }
 

@@ -8,7 +8,7 @@ extension Module {
         "event-stream",
         eventNumbers: 2_100...2_199,
         records: [ClusterEventRecord.self, RestoreRecord.self],
-        events: [EventsNoted.self, ClusterEventKept.self],
+        events: [EventsNoted.self, ClusterEventKept.self, ClusterEventsKept.self],
         commands: [AnnounceRevert.self],
         runtime: { _, environment in environment[WithoutEvents.self] == nil ? EventRecorder() : nil }
     )

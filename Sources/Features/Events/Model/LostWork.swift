@@ -28,10 +28,9 @@ package struct LostWork: Sendable {
     package mutating func count(_ logged: [Event], of group: GroupID) throws {
         var types: [String] = []
         if group == .cluster {
-            for event in logged {
-                guard let row = event.as(ClusterEventKept.self)?.row,
-                    UInt64(clamping: row.id.rawValue) > end[.cluster].index.rawValue
-                else { continue }
+            var rows = logged.compactMap { $0.as(ClusterEventKept.self)?.row }
+            for event in logged { rows += try event.as(ClusterEventsKept.self)?.rows() ?? [] }
+            for row in rows where UInt64(clamping: row.id.rawValue) > end[.cluster].index.rawValue {
                 var reader = ByteReader(row.content)
                 types.append(try CloudEvent(from: &reader).type)
             }
