@@ -118,10 +118,15 @@ package struct EventCursor: Hashable, Sendable {
         return cursor
     }
 
-    /// The later position of each group. Of cursors from before and after a restore, the one from after it.
+    /// The later position of each group. A cursor from before a restore counts as far as the restore has kept its events.
     package func merged(with other: EventCursor) -> EventCursor {
         let (own, others) = (lineage.last?.generation ?? 0, other.lineage.last?.generation ?? 0)
-        guard own == others else { return own > others ? self : other }
+        guard own >= others else { return other.merged(with: self) }
+        guard own == others else {
+            let knowsCut = lineage.contains { $0.generation == others + 1 }
+            guard knowsCut, other.belongs(to: lineage), let kept = other.continued(in: lineage) else { return self }
+            return merged(with: kept)
+        }
         var merged = self
         merged.positions.merge(other.positions) { max($0, $1) }
         return merged
