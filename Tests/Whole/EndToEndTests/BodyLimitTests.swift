@@ -35,7 +35,7 @@ import Testing
                 }
             }
             let read = #"{"after":"earliest","types":["thalweg.resource.deployed"]}"#
-            let events = try await server.call(.post("/thalweg/v1/events/read", read))["events"].arrayValue ?? []
+            let events = try await server.call(.post("/thalweg/v1/events/read", read))["items"].arrayValue ?? []
             #expect(Set(events.map { $0["data"].text("resourceName") }).count == files + 1)
         }
     }

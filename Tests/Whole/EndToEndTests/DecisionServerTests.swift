@@ -47,9 +47,10 @@ import Testing
             #expect(try await reader.search("decision-instances").count == 4)
             #expect(try await reader.search("resources") == [])
 
+            // The instance that waits at the task still needs the form.
             for key in [form, decision.text("decisionRequirementsKey")] {
                 #expect(try await reader.status("POST", "/v2/resources/\(key)/deletion") == 403)
-                try await developer.client("delete", key)
+                try await developer.client("delete", key, "--accept", "running-callers")
             }
             #expect(try await reader.search("decision-definitions") == [])
             #expect(try await reader.status("GET", "/v2/forms/\(form)") == 404)

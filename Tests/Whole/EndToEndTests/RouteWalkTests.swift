@@ -20,6 +20,8 @@ import Testing
         "OPTIONS /dav/*", "POST /thalweg/v1/scoped-tokens", "GET /thalweg/v1/plugin-pages/{name}",
         "GET /thalweg/v1/job-kinds", "GET /thalweg/v1/cluster/hold", "GET /thalweg/v1/cluster/addresses",
         "GET /thalweg/v1/feel-functions", "GET /thalweg/v1/inbox/mail", "PUT /thalweg/v1/inbox/mail",
+        // Its verdict is also in the topology.
+        "GET /thalweg/v1/cluster/health",
         // `test_event_stream.py` sees that it keeps to permissions and tenants.
         "POST /thalweg/v1/events/read",
     ]
@@ -142,7 +144,10 @@ import Testing
     }
 
     private static func isEmptyPage(_ reply: HTTPReply) -> Bool {
-        reply.status == 200 && reply.json["items"] == .array([]) && reply.json["page"].integer("totalItems") == 0
+        guard reply.status == 200, reply.json["items"] == .array([]) else { return false }
+        guard reply.json["page"] == .null else { return reply.json["page"].integer("totalItems") == 0 }
+        // A list without pages may have counts beside its items.
+        return reply.json.objectValue?.allSatisfy { $0.key == "items" || $0.value == .int(0) } == true
     }
 
     /// The control: whoever has the right gets from the same requests what an administrator gets.

@@ -19,8 +19,10 @@ enum Fitness {
             // An even number of voters takes a fault as well as the odd one below it.
             let findings = (status["findings"].arrayValue ?? []).filter { $0.text("subject") != "voters" }
             // Release 0.5.0 does not list the others among its findings.
-            let reasons =
-                findings.map { $0["text"] } + [status["notReadyReason"], status["stateReason"], status["lagReason"]]
+            let others = [
+                status["hold"]["reason"], status["notReadyReason"], status["stateReason"], status["lagReason"],
+            ]
+            let reasons = findings.map { $0["text"] } + others
             guard let reason = reasons.lazy.compactMap(\.stringValue).first else { continue }
             found.append("node \(status.integer("nodeId") ?? 0): \(reason)")
         }
