@@ -46,7 +46,7 @@ enum FaultRoutes {
         ),
     ]
 
-    private static func refusal(_ reason: String) -> Problem {
+    private static func refusal(_ reason: String) -> HTTPAPI.Problem {
         Problem(status: 409, title: "INVALID_STATE", detail: reason)
     }
 
@@ -124,7 +124,7 @@ enum FaultRoutes {
     }
 
     /// The sites that have the votes now, one a line.
-    private static func homeSites(_ picture: ClusterHealth) throws(Problem) -> String {
+    private static func homeSites(_ picture: ClusterHealth) throws(HTTPAPI.Problem) -> String {
         let sites = picture.voters.map(\.member.site)
         let all = Set(picture.nodes.map(\.member.site))
         guard !all.contains(nil), !all.isSubset(of: sites) else {
