@@ -4,7 +4,7 @@ import JSON
 import JobKit
 import JobSchema
 import ProcessKit
-import Waiting
+import System
 
 /// One attempt at a job: does the work while it keeps the lease, watches the time and sends the log.
 struct LeasedWork: JobWork {

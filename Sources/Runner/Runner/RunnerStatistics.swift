@@ -1,6 +1,6 @@
 import CommandLineClient
 import Synchronization
-import Waiting
+import System
 
 /// What a runner has done since it started, by kind of job.
 final class RunnerStatistics: Sendable {

@@ -2,7 +2,7 @@ import CommandLineClient
 import JSON
 import JobKit
 import ProcessKit
-import Waiting
+import System
 
 /// Polls the cluster for the watches of triggers, and runs a watcher for each that it is given.
 struct WatchSupervisor {

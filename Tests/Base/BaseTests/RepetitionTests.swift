@@ -1,5 +1,5 @@
+import System
 import Testing
-import Waiting
 
 @Suite struct RepetitionTests {
     private static func cancelOwnTask() { withUnsafeCurrentTask { $0?.cancel() } }

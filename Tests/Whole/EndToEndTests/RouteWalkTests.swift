@@ -147,7 +147,7 @@ import Testing
         guard reply.status == 200, reply.json["items"] == .array([]) else { return false }
         guard reply.json["page"] == .null else { return reply.json["page"].integer("totalItems") == 0 }
         // A list without pages may have counts beside its items.
-        return reply.json.objectValue?.allSatisfy { $0.key == "items" || $0.value == .int(0) } == true
+        return reply.json.objectValue?.members.allSatisfy { $0.key == "items" || $0.value == .int(0) } == true
     }
 
     /// The control: whoever has the right gets from the same requests what an administrator gets.

@@ -13,7 +13,7 @@ package final class FileReplacement {
 
     /// - Parameter draft: a path on the same file system. The default is a new hidden name beside the file, which suits
     ///   concurrent writers. A sole writer names a fixed one, so that crashes leave no more than one draft behind.
-    package init(of path: String, draft: String? = nil, mode: mode_t) throws(StorageError) {
+    package init(of path: String, draft: String? = nil, mode: UInt32) throws(StorageError) {
         if let draft { unlink(draft) }
         self.path = path
         self.draft = draft ?? "\(Self.folder(of: path)).thalweg-\(String(UInt64.random(in: 0 ... .max), radix: 36)).tmp"
@@ -30,7 +30,7 @@ package final class FileReplacement {
         _ path: String,
         with bytes: [UInt8],
         draft: String? = nil,
-        mode: mode_t,
+        mode: UInt32,
         syncs: Bool = true
     ) throws(StorageError) {
         let replacement = try FileReplacement(of: path, draft: draft, mode: mode)

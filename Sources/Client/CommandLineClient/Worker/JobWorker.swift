@@ -1,5 +1,5 @@
 import JSON
-import Waiting
+import System
 
 /// What a worker does with each job.
 package protocol JobWork: Sendable {

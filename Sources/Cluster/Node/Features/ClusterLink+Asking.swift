@@ -1,5 +1,5 @@
+package import Basics
 import ClusterTransport
-package import Identifiers
 
 extension ClusterLink {
     /// - Throws: `TransportError`, or why the answer cannot be read.

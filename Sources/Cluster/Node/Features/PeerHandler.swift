@@ -1,5 +1,5 @@
+package import Basics
 import ClusterTransport
-package import Identifiers
 
 /// Answers one kind of `PeerRequest`. Its closures get the request and the sender.
 package struct PeerHandler: Sendable {

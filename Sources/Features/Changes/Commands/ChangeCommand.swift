@@ -1,7 +1,7 @@
+import Changes
 import CommandLineClient
 package import CommandParsing
 import JSON
-import ModelEditing
 
 package struct ChangeCommand: AsyncParsableCommand {
     package static let configuration = CommandConfiguration(

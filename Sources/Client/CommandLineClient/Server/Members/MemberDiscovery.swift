@@ -1,7 +1,7 @@
 import JSON
 import OutboundHTTP
 import Synchronization
-import Waiting
+import System
 
 /// Learns a cluster's members from the node that a connection uses, and hands them to its rotation.
 final class MemberDiscovery: Sendable {

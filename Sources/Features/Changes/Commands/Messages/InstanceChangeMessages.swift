@@ -1,5 +1,5 @@
+import Changes
 import HTTPAPI
-import ModelEditing
 
 struct InstanceChangeRequest: APIMessage {
     var reason: String?

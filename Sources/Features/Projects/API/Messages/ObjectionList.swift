@@ -1,5 +1,5 @@
 import HTTPAPI
-import ProcessesCommands
+import ProcessesFeature
 
 struct ObjectionList: APIMessage {
     var objections: [ListedObjection] = []
