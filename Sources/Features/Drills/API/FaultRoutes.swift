@@ -9,6 +9,8 @@ import JSON
 import Node
 import StateMachine
 
+import struct HTTPAPI.Problem
+
 /// The faults that a node does to itself for a drill.
 enum FaultRoutes {
     private static let secondsBounds: ClosedRange<Int64> = 1...300
@@ -46,7 +48,7 @@ enum FaultRoutes {
         ),
     ]
 
-    private static func refusal(_ reason: String) -> HTTPAPI.Problem {
+    private static func refusal(_ reason: String) -> Problem {
         Problem(status: 409, title: "INVALID_STATE", detail: reason)
     }
 
@@ -124,7 +126,7 @@ enum FaultRoutes {
     }
 
     /// The sites that have the votes now, one a line.
-    private static func homeSites(_ picture: ClusterHealth) throws(HTTPAPI.Problem) -> String {
+    private static func homeSites(_ picture: ClusterHealth) throws(Problem) -> String {
         let sites = picture.voters.map(\.member.site)
         let all = Set(picture.nodes.map(\.member.site))
         guard !all.contains(nil), !all.isSubset(of: sites) else {
