@@ -118,7 +118,7 @@ package struct EventCursor: Hashable, Sendable {
         return cursor
     }
 
-    /// The later position of each group. A cursor from before a restore counts as far as the restore has kept its events.
+    /// The later position of each group. One from before a restore counts as far as the restore has kept its events.
     package func merged(with other: EventCursor) -> EventCursor {
         let (own, others) = (lineage.last?.generation ?? 0, other.lineage.last?.generation ?? 0)
         guard own >= others else { return other.merged(with: self) }
