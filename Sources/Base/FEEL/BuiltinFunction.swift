@@ -1,3 +1,5 @@
+import Encodings
+
 /// A built-in function: its name, the forms in which it takes arguments, and what it does.
 package final class BuiltinFunction: Sendable {
     /// One form of a function's arguments.
@@ -103,7 +105,7 @@ package final class BuiltinFunction: Sendable {
         self.result = signatures.drop { $0 != ">" }.dropFirst(2)
         let forms = signatures.prefix { $0 != "-" }
         self.signatures = forms.split(separator: "|", omittingEmptySubsequences: false).map { part in
-            Signature(String(part.drop { $0 == " " }.reversed().drop { $0 == " " }.reversed()))
+            Signature(String(part.trimming { $0 == " " }))
         }
         self.body = body
     }

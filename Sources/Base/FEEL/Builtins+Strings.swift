@@ -72,9 +72,7 @@ extension BuiltinFunction {
     ]
 
     static func trimmed(_ text: String) -> String {
-        let scalars = text.unicodeScalars.drop(while: \.properties.isWhitespace)
-        let end = scalars.lastIndex { !$0.properties.isWhitespace }
-        return end.map { String(String.UnicodeScalarView(scalars[...$0])) } ?? ""
+        String(text.unicodeScalars.trimming(where: \.properties.isWhitespace))
     }
 
     private static func substring(

@@ -33,10 +33,8 @@ struct S3Signer: Sendable {
     func headers(_ method: String, host: String, path: String, query: String, content: [String: String])
         -> [(String, String)]
     {
-        var (now, parts, text) = (time(nil), tm(), [CChar](repeating: 0, count: 32))
-        gmtime_r(&now, &parts)
-        let length = strftime(&text, 32, "%Y%m%dT%H%M%SZ", &parts)
-        let stamp = String(decoding: text[..<length].map { UInt8(bitPattern: $0) }, as: UTF8.self)
+        let now = DateTime.text(Int64(time(nil)) * 1_000)
+        let stamp = String(now.prefix(19)).filter { $0 != "-" && $0 != ":" } + "Z"
         let bodyHash = content["x-amz-content-sha256"] ?? ""
         var all = content.merging(["host": host, "x-amz-date": stamp]) { $1 }
         all["x-amz-security-token"] = sessionToken

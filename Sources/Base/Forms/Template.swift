@@ -1,3 +1,4 @@
+import Encodings
 import FEEL
 
 /// A text with `{{expression}}`, `{{#if condition}}…{{/if}}` and `{{#loop list}}…{{/loop}}`.

@@ -1,13 +1,8 @@
+import Encodings
 import FEEL
 import JSON
 
 extension String {
-    var trimmed: String {
-        var text = self.drop(while: \.isWhitespace)
-        while text.last?.isWhitespace == true { text.removeLast() }
-        return String(text)
-    }
-
     /// The names in a key such as `customer.address.city`.
     var segments: [String] {
         self.split(separator: "." as Character, omittingEmptySubsequences: false).map(String.init)

@@ -1,3 +1,4 @@
+import Encodings
 import Foundation
 
 /// A mail to be sent.
@@ -72,15 +73,12 @@ package struct OutgoingMail: Sendable {
 
     /// RFC 5322 and MIME.
     func composed(at date: Date) -> MailContent {
-        let format = DateFormatter()
-        format.locale = Locale(identifier: "en_US_POSIX")
-        format.timeZone = .gmt
-        format.dateFormat = "EEE, dd MMM yyyy HH:mm:ss Z"
+        let sent = DateTime.httpText(Int64(date.timeIntervalSince1970)).replacing("GMT", with: "+0000")
         var lines = [("From", [from]), ("To", to), ("Cc", cc), ("Reply-To", replyTo)].filter { !$1.isEmpty }.map {
             "\($0): " + $1.map(\.header).joined(separator: ",\r\n ")
         }
         lines += [
-            "Subject: \(HeaderText.unstructured(subject))", "Date: \(format.string(from: date))",
+            "Subject: \(HeaderText.unstructured(subject))", "Date: \(sent)",
             "Message-ID: <\(messageID)>",
         ]
         if let inReplyTo {

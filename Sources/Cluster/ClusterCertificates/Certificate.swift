@@ -1,4 +1,5 @@
 internal import COpenSSL
+import Basics
 import System
 
 /// A private key. Confined to the thread that created it.
@@ -92,7 +93,7 @@ final class Certificate {
         var digest = [UInt8](repeating: 0, count: Int(EVP_MAX_MD_SIZE))
         var count: UInt32 = 0
         guard X509_digest(handle, EVP_sha256(), &digest, &count) == 1 else { return "" }
-        return digest.prefix(Int(count)).map { ($0 < 16 ? "0" : "") + String($0, radix: 16) }.joined()
+        return Digest.hexadecimal(Array(digest.prefix(Int(count))))
     }
 
     var isAuthority: Bool { X509_check_ca(handle) == 1 }

@@ -1,3 +1,4 @@
+import Hashing
 package import Records
 
 /// A value as a table of a state holds it.
@@ -18,10 +19,8 @@ extension StoredValue: CustomStringConvertible {
         case .real(let number): return "\(number)"
         case .text(let text): return text
         case .bytes(let bytes):
-            let digits = bytes.prefix(StoredValue.shownBytes).map { byte in
-                (byte < 16 ? "0" : "") + String(byte, radix: 16)
-            }
-            return "x'" + digits.joined() + (bytes.count > StoredValue.shownBytes ? "…" : "") + "'"
+            let digits = Digest.hexadecimal(Array(bytes.prefix(StoredValue.shownBytes)))
+            return "x'" + digits + (bytes.count > StoredValue.shownBytes ? "…" : "") + "'"
         }
     }
 

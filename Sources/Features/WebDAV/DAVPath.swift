@@ -1,11 +1,10 @@
+import Encodings
 import HTTPAPI
 import Shares
 
 /// Between URLs and paths of the share.
 enum DAVPath {
     static let prefix = "/dav"
-
-    private static let digits = Array("0123456789ABCDEF".utf8)
 
     /// - Parameter text: the path of a URL, after the prefix.
     static func parse(_ text: Substring) throws -> SharePath {
@@ -31,26 +30,12 @@ enum DAVPath {
 
     /// Needs no escaping in XML or in a header.
     static func href(_ names: [String], isFolder: Bool, below basePath: String) -> String {
-        names.reduce(basePath + prefix) { $0 + "/" + encode($1) } + (isFolder ? "/" : "")
-    }
-
-    static func encode(_ name: String) -> String {
-        guard !name.utf8.allSatisfy(isPlain) else { return name }
-        var bytes: [UInt8] = []
-        for byte in name.utf8 {
-            bytes += isPlain(byte) ? [byte] : [UInt8(ascii: "%"), digits[Int(byte >> 4)], digits[Int(byte & 15)]]
-        }
-        return String(decoding: bytes, as: UTF8.self)
-    }
-
-    private static func isPlain(_ byte: UInt8) -> Bool {
-        (byte | 0x20) &- UInt8(ascii: "a") < 26 || byte &- UInt8(ascii: "0") < 10 || byte == UInt8(ascii: "-")
-            || byte == UInt8(ascii: ".") || byte == UInt8(ascii: "_") || byte == UInt8(ascii: "~")
+        names.reduce(basePath + prefix) { $0 + "/" + $1.percentEncoded } + (isFolder ? "/" : "")
     }
 
     /// Bytes that are not UTF-8 would all become the same replacement character, and so different files one.
     private static func decode(_ part: Substring.UTF8View) throws -> String {
-        let name = Call.unescaped(part)
+        let name = PercentEncoding.decode(part)
         guard !name.unicodeScalars.contains("\u{FFFD}") else {
             throw ShareError(.invalid, "The name \(Problem.quoted(name)) is not UTF-8. Set the client to use UTF-8")
         }

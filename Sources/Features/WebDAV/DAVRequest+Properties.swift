@@ -24,7 +24,7 @@ extension DAVRequest {
         if depth == "1", entry.isFolder {
             try await share.list(entry, withProperties: writer.wantsDead) { members in
                 for member in members {
-                    writer.add(member, href: href + DAVPath.encode(member.name) + (member.isFolder ? "/" : ""))
+                    writer.add(member, href: href + member.name.percentEncoded + (member.isFolder ? "/" : ""))
                     guard writer.text.utf8.count >= Self.partBytes else { continue }
                     try await spooled.add(Array(writer.text.utf8), inFront: false)
                     writer.text.removeAll(keepingCapacity: true)

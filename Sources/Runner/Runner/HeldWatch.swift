@@ -1,5 +1,6 @@
 import BuiltInJobs
 import CommandLineClient
+import Encodings
 import JSON
 import JobKit
 import ProcessKit

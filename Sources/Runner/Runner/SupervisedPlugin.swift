@@ -1,3 +1,4 @@
+import Basics
 import BuiltInJobs
 import CommandLineClient
 import Glibc

@@ -1,3 +1,4 @@
+import Basics
 import CommandLineClient
 import JSON
 import JobKit

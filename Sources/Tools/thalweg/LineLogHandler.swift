@@ -1,3 +1,4 @@
+import Basics
 import CommandParsing
 import Foundation
 import Glibc
@@ -50,17 +51,5 @@ struct LineLogHandler {
         }
     }
 
-    private static func timestamp() -> String {
-        // Not `timespec`: which module its fields are visible through depends on the order of imports.
-        let now = Int(Date().timeIntervalSince1970 * 1_000)
-        var seconds = now / 1_000
-        var parts = tm()
-        gmtime_r(&seconds, &parts)
-        var buffer = [CChar](repeating: 0, count: 32)
-        strftime(&buffer, buffer.count, "%Y-%m-%dT%H:%M:%S", &parts)
-        let milliseconds = String(1_000 + now % 1_000).dropFirst()
-        return buffer.withUnsafeBufferPointer { text in
-            text.baseAddress.map { String(cString: $0) } ?? ""
-        } + "." + milliseconds + "Z"
-    }
+    private static func timestamp() -> String { DateTime.text(Int64(Date().timeIntervalSince1970 * 1_000)) }
 }

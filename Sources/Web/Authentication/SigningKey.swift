@@ -58,10 +58,3 @@ struct SigningKey: Hashable, Sendable {
         return key.verifies(signature, of: message, digest: digest, usesPSS: algorithm.hasPrefix("PS"))
     }
 }
-
-extension Base64 {
-    /// Reads only the alphabet for URLs, without padding (RFC 7515, section 2).
-    static func decode(url text: Substring) -> [UInt8]? {
-        text.utf8.contains { "+/=".utf8.contains($0) } ? nil : decode(String(text))
-    }
-}

@@ -35,6 +35,16 @@ package enum Base64 {
         return bytes
     }
 
+    /// In the alphabet for URLs, without padding (RFC 7515, section 2).
+    package static func encode(url bytes: [UInt8]) -> String {
+        String(Self.encode(bytes).prefix { $0 != "=" }.map { $0 == "+" ? "-" : $0 == "/" ? "_" : $0 })
+    }
+
+    /// Reads only the alphabet for URLs, without padding.
+    package static func decode(url text: Substring) -> [UInt8]? {
+        text.utf8.contains { "+/=".utf8.contains($0) } ? nil : Self.decode(String(text))
+    }
+
     private static func value(_ digit: UInt8) -> UInt32? {
         switch digit {
         case UInt8(ascii: "A")...UInt8(ascii: "Z"): UInt32(digit - UInt8(ascii: "A"))

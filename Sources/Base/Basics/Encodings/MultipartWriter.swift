@@ -46,8 +46,7 @@ package struct MultipartWriter {
         let pieces = name.unicodeScalars.map { scalar -> String in
             switch (quoting, scalar) {
             case (.backslash, "\""), (.backslash, "\\"): "\\\(scalar)"
-            case (.percent, "\""), (.percent, "\0"..<" "):
-                "%" + String(0x100 + scalar.value, radix: 16, uppercase: true).dropFirst()
+            case (.percent, "\""), (.percent, "\0"..<" "): PercentEncoding.escape(UInt8(scalar.value))
             default: String(scalar)
             }
         }

@@ -31,4 +31,17 @@ package enum XMLText {
         }
         return result
     }
+
+    /// Escapes only what could be read as markup, for HTML and the like. White space and control characters stay.
+    package static func escapedMarkup(_ text: String, quotes: Bool = true) -> String {
+        var result = ""
+        for scalar in text.unicodeScalars {
+            switch scalar {
+            case "&", "<", ">", "\"": result += entity(for: UInt8(scalar.value), inAttribute: quotes) ?? "\""
+            case "'" where quotes: result += "&#39;"
+            default: result.unicodeScalars.append(scalar)
+            }
+        }
+        return result
+    }
 }

@@ -1,3 +1,4 @@
+import Encodings
 import FEEL
 package import FEELChecking
 import XMLReading
@@ -273,10 +274,7 @@ private struct DecisionReview {
     /// The values of a cell that only lists some, without the blanks around them.
     private static func parts(of text: String) -> [Substring] {
         let list = text.hasPrefix("not(") && text.hasSuffix(")") ? text.dropFirst(4).dropLast() : text[...]
-        let parts = list.split(separator: ",").map { part in
-            let rest = part.drop(while: \.isWhitespace)
-            return rest.dropLast(rest.reversed().prefix(while: \.isWhitespace).count)
-        }
+        let parts = list.split(separator: ",").map(\.trimmed)
         let isPlain = parts.allSatisfy { part in
             let quotes = part.count { $0 == "\"" }
             return quotes == 0 ? !part.contains { "([{".contains($0) } : quotes == 2 && part.hasSuffix("\"")

@@ -1,3 +1,4 @@
+import Encodings
 import XMLReading
 
 /// One file while it is compiled: its XML, and what it declares.
@@ -76,12 +77,7 @@ final class Source {
     }
 
     static func trimmed(_ text: String) -> String {
-        let bytes = text.utf8
-        guard let first = bytes.firstIndex(where: { $0 > 0x20 }), let last = bytes.lastIndex(where: { $0 > 0x20 })
-        else {
-            return ""
-        }
-        return String(decoding: bytes[first...last], as: UTF8.self)
+        String(decoding: text.utf8.trimming { $0 <= 0x20 }, as: UTF8.self)
     }
 
     /// Whether FEEL reads a name as one word without being told of it.

@@ -1,5 +1,6 @@
 import Glibc
 import JSON
+import Suggestions
 
 /// The saved contexts of a user (`docs/internals/security.md`).
 ///
@@ -35,7 +36,7 @@ struct ContextFile: Equatable, Sendable {
 
     func context(_ name: String) throws(ClientFailure) -> ClientContext {
         if let context = self.contexts[name] { return context }
-        let hint = Spelling.hint(for: name, among: self.contexts.keys.sorted())
+        let hint = NearestWord.hint(for: name, among: self.contexts.keys.sorted())
         throw .usage("there is no context '\(name)'. \(hint ?? "Save it with: thalweg context set \(name) --url URL")")
     }
 

@@ -1,4 +1,5 @@
 import CommandParsing
+import Encodings
 import ProcessKit
 
 /// Chooses instances by when they ended.

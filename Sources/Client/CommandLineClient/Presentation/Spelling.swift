@@ -3,11 +3,6 @@ import CommandParsing
 
 /// Guesses what a mistyped word was meant to be.
 package enum Spelling {
-    /// A question for the user; nil if no word is near.
-    package static func hint(for word: String, among words: [String]) -> String? {
-        NearestWord.hint(for: word, among: words)
-    }
-
     /// A message about the first argument that should name a command and does not; nil if there is none.
     static func unknownCommand(in arguments: [String], of root: any ParsableCommand.Type) -> String? {
         var (command, path) = (root, [root.commandName])
@@ -28,7 +23,7 @@ package enum Spelling {
             }
             let hint =
                 nested.count == 1
-                ? "Did you mean '\(nested[0])'?" : self.hint(for: word, among: shown.map { $0.commandName })
+                ? "Did you mean '\(nested[0])'?" : NearestWord.hint(for: word, among: shown.map { $0.commandName })
             // The word may be an argument of the default subcommand.
             guard !children.isEmpty, hint != nil || command.configuration.defaultSubcommand == nil else { return nil }
             let name = path.joined(separator: " ")

@@ -1,3 +1,4 @@
+import Encodings
 package import JSON
 import ProcessKit
 

@@ -1,3 +1,4 @@
+import Hashing
 package import Records
 
 /// A hash of all rows of a group's replicated tables, independent of write order and page layout. Replicas that applied
@@ -45,7 +46,7 @@ extension StateDigest: CustomStringConvertible {
     package var description: String { "\(version):\(text)" }
 
     /// 32 hexadecimal digits.
-    package var text: String { bytes.dropFirst().map { ($0 < 16 ? "0" : "") + String($0, radix: 16) }.joined() }
+    package var text: String { Digest.hexadecimal(Array(bytes.dropFirst())) }
 }
 
 extension StateDigest: BinaryCodable {

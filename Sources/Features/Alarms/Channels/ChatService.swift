@@ -1,3 +1,4 @@
+import Encodings
 import JSON
 
 /// A chat service that takes messages at a secret URL. Texts may come from processes, so none is sent as markup.
@@ -16,9 +17,8 @@ enum ChatService: Sendable {
         switch self {
         case .slack:
             // Otherwise `<!channel>` would notify everybody.
-            let entities: [Unicode.Scalar: String] = ["&": "&amp;", "<": "&lt;", ">": "&gt;"]
-            let text = ([title] + lines).joined(separator: "\n").unicodeScalars.map { entities[$0] ?? String($0) }
-            return JSONValue(members: ["text": .string(text.joined()), "mrkdwn": .bool(false)])
+            let text = XMLText.escapedMarkup(([title] + lines).joined(separator: "\n"), quotes: false)
+            return JSONValue(members: ["text": .string(text), "mrkdwn": .bool(false)])
         case .teams:
             let body = [Self.paragraph(title, weight: "Bolder")] + lines.map { Self.paragraph($0, weight: "Default") }
             // The text of a card has no links.

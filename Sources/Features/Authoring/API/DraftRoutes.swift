@@ -71,7 +71,7 @@ enum DraftRoutes {
     private static func owner(_ call: Call) -> String { call.access?.personID ?? "" }
 
     private static func name(_ call: Call) throws -> String {
-        let name = Call.unescaped(call.parameter.utf8)
+        let name = PercentEncoding.decode(call.parameter.utf8)
         guard name.utf8.count <= nameBytes else {
             throw Problem.invalid("The name of a draft can have at most \(nameBytes) bytes. Shorten it")
         }

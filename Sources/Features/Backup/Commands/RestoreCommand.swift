@@ -1,3 +1,4 @@
+import Basics
 import ClusterAdminFeature
 import ClusterCertificates
 import CommandLineClient

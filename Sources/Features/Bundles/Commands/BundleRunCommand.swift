@@ -1,4 +1,5 @@
 import BPMNModel
+import Basics
 import Bundles
 import CommandLineClient
 import CommandParsing
@@ -153,7 +154,7 @@ struct BundleRunCommand: AsyncParsableCommand {
         let names = bundle.inputs.map(\.name)
         if let strange = object.keys.first(where: { !names.contains($0) }) {
             let known = names.isEmpty ? "It has none." : "It has: \(names.joined(separator: ", "))."
-            let hint = Spelling.hint(for: strange, among: names) ?? known
+            let hint = NearestWord.hint(for: strange, among: names) ?? known
             throw .usage("\(bundle.name) has no input '\(strange)'. \(hint)")
         }
         return .object(object)

@@ -24,7 +24,7 @@ enum InboundRoutes {
         guard let models = call.services[ConnectorModels.self], models.servesWebhooks else {
             throw Problem.notFound("This node serves no webhook connectors. Start it with --camunda-connectors")
         }
-        let context = Call.unescaped(call.parameter.utf8)
+        let context = PercentEncoding.decode(call.parameter.utf8)
         let tenantID = try call.tenantID(named: call.queryText("tenantId") ?? defaultTenantID)
         let path = try await models.webhooks.path(context, tenantID: tenantID, call)
         guard let newest = path.served.first else {

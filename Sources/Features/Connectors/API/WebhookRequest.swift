@@ -86,7 +86,7 @@ final class WebhookRequest {
         var fields = JSONObject()
         for pair in text.replacing("+", with: " ").split(separator: "&") {
             let (name, value) = (pair.prefix { $0 != "=" }, pair.drop { $0 != "=" }.dropFirst())
-            fields.set(Call.unescaped(name.utf8), .string(Call.unescaped(value.utf8)))
+            fields.set(PercentEncoding.decode(name.utf8), .string(PercentEncoding.decode(value.utf8)))
         }
         return .object(fields)
     }

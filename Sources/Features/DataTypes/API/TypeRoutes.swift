@@ -143,7 +143,7 @@ enum TypeRoutes {
     }
 
     private static func typeName(_ call: Call) throws -> TypeName {
-        let text = Call.unescaped(call.parameter.utf8)
+        let text = PercentEncoding.decode(call.parameter.utf8)
         guard let name = TypeName(text) else { throw Problem.invalid(TypeName.absence(of: text)) }
         return name
     }

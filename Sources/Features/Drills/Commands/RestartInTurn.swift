@@ -1,4 +1,5 @@
 package import CommandLineClient
+import Encodings
 package import JSON
 import ProcessKit
 import Synchronization

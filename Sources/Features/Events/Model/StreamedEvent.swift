@@ -91,7 +91,7 @@ package struct EventSink {
         (event.type, event.subject, event.instanceKey) = (type, subject(), instanceKey)
         (event.tenantID, event.permission, event.resourceID) = (owner.tenantID, permission, owner.resourceID)
         guard event.isReadable(by: selection.access) else { return }
-        event.source = owner.resourceID.isEmpty ? source : source + "/" + Self.escaped(owner.resourceID)
+        event.source = owner.resourceID.isEmpty ? source : source + "/" + owner.resourceID.percentEncoded
         event.dataSchema = "urn:" + type + ":1"
         var data = JSONWriter(capacity: 320)
         data.beginObject()
@@ -114,18 +114,6 @@ package struct EventSink {
 
     /// Publishes an event as it is. The stream adds its time, actor and position, and an id if it has none.
     package mutating func add(_ event: CloudEvent) { if selection.includes(event) { self.event = event } }
-
-    /// A source is a URI reference.
-    private static func escaped(_ name: String) -> String {
-        func isPlain(_ byte: UInt8) -> Bool {
-            (0x61...0x7A).contains(byte | 0x20) || (0x30...0x39).contains(byte) || "-._~".utf8.contains(byte)
-        }
-        if name.utf8.allSatisfy(isPlain) { return name }
-        return name.utf8.map { byte in
-            isPlain(byte)
-                ? String(UnicodeScalar(byte)) : (byte < 16 ? "%0" : "%") + String(byte, radix: 16, uppercase: true)
-        }.joined()
-    }
 }
 
 extension JSONWriter {

@@ -52,7 +52,7 @@ struct CallError: Error {
             if isInnerSpace || (0x21...0x7E).contains(byte) && byte != UInt8(ascii: "%") {
                 encoded.unicodeScalars.append(Unicode.Scalar(byte))
             } else {
-                encoded += (byte < 16 ? "%0" : "%") + String(byte, radix: 16, uppercase: true)
+                encoded += PercentEncoding.escape(byte)
             }
         }
         trailers.add(name: "grpc-message", value: encoded)

@@ -24,10 +24,7 @@ final class SingleSignOn: Sendable {
         var nonce: String { self.derived("nonce") }
         var verifier: String { self.derived("verifier") }
 
-        var challenge: String {
-            Base64.encode(Digest.of(Array(self.verifier.utf8))).filter { $0 != "=" }
-                .replacing("+", with: "-").replacing("/", with: "_")
-        }
+        var challenge: String { Base64.encode(url: Digest.of(Array(self.verifier.utf8))) }
 
         private func derived(_ purpose: String) -> String {
             Digest.hexadecimal(Digest.signature(of: Array(purpose.utf8), key: Array(self.secret.utf8)))
@@ -122,7 +119,7 @@ final class SingleSignOn: Sendable {
             if methods.contains(.string("client_secret_post")), !methods.contains(.string("client_secret_basic")) {
                 fields.append(("client_secret", secret))
             } else {
-                let pair = "\(Self.escaped(self.client.id)):\(Self.escaped(secret))"
+                let pair = "\(self.client.id.percentEncoded):\(secret.percentEncoded)"
                 authorization = "Basic " + Base64.encode(Array(pair.utf8))
             }
         }
@@ -183,14 +180,6 @@ final class SingleSignOn: Sendable {
     static func rejected(_ reason: String) -> Problem { .unauthorized("Single sign-on failed: \(reason)") }
 
     private static func form(_ fields: [(String, String)]) -> String {
-        fields.map { "\($0.0)=\(Self.escaped($0.1))" }.joined(separator: "&")
-    }
-
-    private static func escaped(_ text: String) -> String {
-        text.utf8.map { (byte: UInt8) -> String in
-            let character = Character(Unicode.Scalar(byte))
-            let isPlain = byte < 128 && (character.isLetter || character.isNumber || "-._~".contains(character))
-            return isPlain ? String(character) : "%" + Digest.hexadecimal([byte]).uppercased()
-        }.joined()
+        fields.map { "\($0.0)=\($0.1.percentEncoded)" }.joined(separator: "&")
     }
 }

@@ -1,5 +1,6 @@
 import CommandLineClient
 package import CommandParsing
+import Encodings
 import JSON
 import ProcessKit
 

@@ -64,7 +64,7 @@ enum JobLimitRoutes {
     private static func limit(_ kind: JobLimitRecord.Kind, _ call: Call) throws -> JobLimitRecord {
         var limit = JobLimitRecord.blank
         (limit.kind, limit.name, limit.tenantID) = (
-            kind, Call.unescaped(call.parameter.utf8), try call.queriedTenantID()
+            kind, PercentEncoding.decode(call.parameter.utf8), try call.queriedTenantID()
         )
         guard kind == .connection ? JobConnections.isName(limit.name) : limit.name.utf8.count <= nameBytes else {
             throw Problem.invalid(

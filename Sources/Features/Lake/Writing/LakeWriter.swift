@@ -1,3 +1,4 @@
+import Basics
 import EventStream
 import FileStores
 import HTTPAPI

@@ -148,7 +148,7 @@ package enum ObjectRoutes {
 
     /// Counted from after `/thalweg/v1/objects`.
     private static func segment(_ place: Int, _ call: Call) -> String {
-        Call.unescaped(call.request.target.path.utf8.split(separator: UInt8(ascii: "/"))[3 + place])
+        PercentEncoding.decode(call.request.target.path.utf8.split(separator: UInt8(ascii: "/"))[3 + place])
     }
 
     private static func collectionName(_ call: Call) throws -> String {

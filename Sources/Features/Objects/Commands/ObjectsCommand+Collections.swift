@@ -1,5 +1,6 @@
 import CommandLineClient
 import CommandParsing
+import Encodings
 import JSON
 import ProcessKit
 

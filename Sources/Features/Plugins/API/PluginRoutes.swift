@@ -73,7 +73,7 @@ enum PluginRoutes {
     ]
 
     /// The name of a rejected package may have any characters.
-    private static func id(_ call: Call) -> String { Call.unescaped(call.parameter.utf8) }
+    private static func id(_ call: Call) -> String { PercentEncoding.decode(call.parameter.utf8) }
 
     private static func chosen(_ call: Call, version: String?, digest: String?) async throws -> PluginRecord {
         let rows = try await call.pluginRows(where: "pluginId", is: id(call))

@@ -1,3 +1,4 @@
+import Basics
 import CommandLineClient
 package import CommandParsing
 import Glibc

@@ -1,4 +1,5 @@
 import BPMNModel
+import Encodings
 
 /// Conditional events and complex gateways.
 extension ModelBuilder {
@@ -65,11 +66,7 @@ extension ModelBuilder {
 
     /// The items of a comma-separated attribute.
     private func words(of attribute: String, at node: Int) -> [String] {
-        (self.tree.attribute(attribute, of: node) ?? "").split(separator: ",").compactMap { part in
-            let word = part.drop { $0.isWhitespace }
-            let end = word.lastIndex { !$0.isWhitespace }
-            return end.map { String(word[...$0]) }
-        }
+        (self.tree.attribute(attribute, of: node) ?? "").split(separator: ",").map { String($0.trimmed) }.filter { !$0.isEmpty }
     }
 
     /// - Returns: nil for all.

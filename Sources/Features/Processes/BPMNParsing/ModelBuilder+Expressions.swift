@@ -1,4 +1,5 @@
 import BPMNModel
+import Encodings
 import FEEL
 import FEELChecking
 
@@ -37,10 +38,7 @@ extension ModelBuilder {
             }
             text.removeFirst()
         }
-        while let last = text.last, last.isWhitespace {
-            text.removeLast()
-        }
-        return (String(text), position)
+        return (String(text.trimmed), position)
     }
 
     private mutating func checkFEEL(_ source: String, named name: String, at node: Int, position: XMLPosition?) {

@@ -1,4 +1,5 @@
 import BPMNModel
+import Encodings
 
 extension ExtensionRule {
     static let assignment = ExtensionRule(
@@ -185,9 +186,7 @@ extension ModelBuilder {
     private static func jsonList(_ text: String) -> String {
         let items = text.split(separator: ",").map { item in
             var quotedItem = "\""
-            let inner = item.drop { $0 == " " }
-            let end = inner.lastIndex { $0 != " " }.map { inner.index(after: $0) } ?? inner.startIndex
-            for scalar in inner[..<end].unicodeScalars {
+            for scalar in item.trimming(where: { $0 == " " }).unicodeScalars {
                 switch scalar {
                 case "\"", "\\":
                     quotedItem += "\\"

@@ -1,4 +1,5 @@
 import CommandLineClient
+import Encodings
 import JSON
 
 /// The work of `thalweg work`: one command for each job.
@@ -88,7 +89,7 @@ struct OutcomeRules: Equatable, Sendable {
             return self.failure(self.outputCutText, result, retries: retries)
         }
         let lineEnd = result.output.firstIndex(of: 10) ?? result.output.endIndex
-        let code = Self.trimmed(String(decoding: result.output[..<lineEnd], as: UTF8.self))
+        let code = String(decoding: result.output[..<lineEnd], as: UTF8.self).trimmed
         guard !code.isEmpty, code.count <= Self.errorCodeCharactersLimit else {
             let text = "ended with exit code 100 (BPMN error), but without an error code on its first line of output"
             return self.failure(text, result, retries: retries)
@@ -150,15 +151,8 @@ struct OutcomeRules: Equatable, Sendable {
     static func lastLines(_ bytes: [UInt8]) -> String {
         let text = TerminalText.sanitizedLines(String(decoding: bytes, as: UTF8.self))
         let lines = text.split(separator: "\n").suffix(Self.messageLinesLimit)
-        let joined = Self.trimmed(lines.joined(separator: "\n"))
+        let joined = lines.joined(separator: "\n").trimmed
         guard joined.count > Self.messageCharactersLimit else { return joined }
         return "…" + joined.suffix(Self.messageCharactersLimit - 1)
-    }
-
-    private static func trimmed(_ text: String) -> String {
-        var slice = text[...]
-        while let first = slice.first, first.isWhitespace { slice.removeFirst() }
-        while let last = slice.last, last.isWhitespace { slice.removeLast() }
-        return String(slice)
     }
 }

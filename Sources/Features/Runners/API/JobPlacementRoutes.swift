@@ -71,7 +71,7 @@ enum JobPlacementRoutes {
             audit: .cluster.action("UPDATE"),
             takes: ["folder?": .name]
         ) { call in
-            let runner = Call.unescaped(call.parameter.utf8)
+            let runner = PercentEncoding.decode(call.parameter.utf8)
             return try await call.perform(Command(MoveHomes(to: runner, folder: call.object().string("folder"))))
         },
     ]
@@ -97,7 +97,7 @@ enum JobPlacementRoutes {
 
     @Sendable
     private static func stamps(_ call: Call) async throws -> Response {
-        let disk = Call.unescaped(call.parameter.utf8)
+        let disk = PercentEncoding.decode(call.parameter.utf8)
         var items: [JSONValue] = []
         // Whoever knows a disk's random id has read it there.
         try await call.seeingAll.forEachRow(of: .runnerProfile, .all([])) { row in

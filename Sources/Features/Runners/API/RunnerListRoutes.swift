@@ -37,7 +37,7 @@ enum RunnerListRoutes {
             needs: .cluster(.updateSystem),
             audit: .cluster.action(isPaused ? "SUSPEND" : "RESUME"),
             body: .ignored
-        ) { try await $0.perform(Command(PauseRunner(Call.unescaped($0.parameter.utf8), isPaused: isPaused))) }
+        ) { try await $0.perform(Command(PauseRunner(PercentEncoding.decode($0.parameter.utf8), isPaused: isPaused))) }
     }
 
     @Sendable

@@ -75,7 +75,7 @@ enum WorkFileRoutes {
     ]
 
     private static func segment(_ place: Int, _ call: Call) -> String {
-        Call.unescaped(call.request.target.path.utf8.split(separator: UInt8(ascii: "/"))[place])
+        PercentEncoding.decode(call.request.target.path.utf8.split(separator: UInt8(ascii: "/"))[place])
     }
 
     private static func leasedFile(_ call: Call) async throws -> ObjectName {

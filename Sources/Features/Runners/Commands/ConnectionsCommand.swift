@@ -1,6 +1,7 @@
 import BuiltInJobs
 import CommandLineClient
 import CommandParsing
+import Encodings
 import JSON
 import JobKit
 import ProcessKit

@@ -201,12 +201,12 @@ enum ScheduleRoutes {
 
     /// The name in the path, within the tenant of the query.
     static func address(_ call: Call, name: String? = nil) throws(Problem) -> ScheduleAddress {
-        ScheduleAddress(name ?? Call.unescaped(call.parameter.utf8), tenantID: try call.queriedTenantID())
+        ScheduleAddress(name ?? PercentEncoding.decode(call.parameter.utf8), tenantID: try call.queriedTenantID())
     }
 
     private static func conditionalAddress(_ call: Call) throws(Problem) -> (ScheduleAddress, basedOn: Int64?) {
         let query = try call.conditionalQuery()
-        return (ScheduleAddress(Call.unescaped(call.parameter.utf8), tenantID: query.tenantID), query.basedOn)
+        return (ScheduleAddress(PercentEncoding.decode(call.parameter.utf8), tenantID: query.tenantID), query.basedOn)
     }
 
     static func answer(to command: some ScheduleCommand, _ call: Call) async throws -> ScheduleAnswer {
@@ -312,7 +312,7 @@ enum ScheduleRoutes {
         try call.checkQuery(["tenantId", "discardUnread"])
         let named = call.queryValues("tenantId")
         let tenantID = try call.tenantID(named: named.isEmpty ? defaultTenantID : named.joined(separator: ","))
-        let target = ScheduleAddress(Call.unescaped(call.parameter.utf8), tenantID: tenantID)
+        let target = ScheduleAddress(PercentEncoding.decode(call.parameter.utf8), tenantID: tenantID)
         let command = DeleteSchedule(target, discardsUnread: try call.flag("discardUnread", default: false))
         let response = try await call.perform(Command(command))
         // An event trigger first makes sure that it has read everything. That is soon done if nothing waits.

@@ -1,5 +1,6 @@
 import ClusterCertificates
 import CommandLineClient
+import Encodings
 
 /// A file of variables for a systemd unit. Comments and other variables survive a change.
 struct EnvironmentFile: Equatable {
@@ -17,8 +18,7 @@ struct EnvironmentFile: Equatable {
     subscript(name: String) -> String? {
         get {
             guard let line = lines.last(where: { Self.assigns($0, name) }) else { return nil }
-            var value = line.drop { $0 != "=" }.dropFirst().drop(while: \.isWhitespace)
-            while value.last?.isWhitespace == true { value.removeLast() }
+            var value = line.drop { $0 != "=" }.dropFirst().trimmed
             if value.count > 1, value.first == value.last, value.first == "\"" || value.first == "'" {
                 value = value.dropFirst().dropLast()
             }

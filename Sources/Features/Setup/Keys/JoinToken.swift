@@ -38,8 +38,7 @@ package struct JoinToken: Hashable, Sendable {
 
     package var text: String {
         let content = Array("\(url)\0\(secret)\0\(hasOtherCertificate ? "1" : "")\0".utf8) + authority
-        let digits = Base64.encode(content + Digest.of(content).prefix(Self.checksumBytes))
-        return Self.prefix + digits.replacing("+", with: "-").replacing("/", with: "_").replacing("=", with: "")
+        return Self.prefix + Base64.encode(url: content + Digest.of(content).prefix(Self.checksumBytes))
     }
 
     package var authorityPEM: String {

@@ -30,7 +30,7 @@ struct SubscriptionCursor {
 extension Call {
     /// The subscription that the path and the query name.
     func subscriptionAddress() throws(Problem) -> SubscriptionAddress {
-        SubscriptionAddress(Self.unescaped(parameter.utf8), tenantID: try queriedTenantID())
+        SubscriptionAddress(PercentEncoding.decode(parameter.utf8), tenantID: try queriedTenantID())
     }
 
     func subscriptions(_ command: some SubscriptionCommand) async throws -> SubscriptionAnswer {

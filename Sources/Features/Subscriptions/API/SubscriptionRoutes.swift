@@ -163,7 +163,7 @@ enum SubscriptionRoutes {
     private static func delete(_ call: Call) async throws -> Response {
         try call.checkQuery(["tenantId", "discardUnread"])
         let tenantID = try call.tenantID(named: call.queryText("tenantId") ?? defaultTenantID)
-        let address = SubscriptionAddress(Call.unescaped(call.parameter.utf8), tenantID: tenantID)
+        let address = SubscriptionAddress(PercentEncoding.decode(call.parameter.utf8), tenantID: tenantID)
         if try !call.flag("discardUnread", default: false) {
             let row = try await call.subscription(ReadSubscription(address, .settings))
             if row.scheduleKey == nil, let held = try await holdings(of: row, call.deliveryContext()) {

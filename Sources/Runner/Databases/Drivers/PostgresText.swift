@@ -1,3 +1,4 @@
+import Hashing
 import JSON
 
 /// Values in PostgreSQL's text format.
@@ -6,7 +7,6 @@ enum PostgresText {
 
     /// The OID of `char(n)`.
     static let paddedText: UInt32 = 1_042
-    private static let hexDigits = Array("0123456789abcdef".utf8)
     private static let nul = DatabaseError(.data, "PostgreSQL cannot store the character NUL in a text", state: "22021")
 
     /// By the OID of a built-in type.
@@ -75,11 +75,7 @@ enum PostgresText {
 
     /// Nil for null.
     static func parameter(_ value: SQLValue) throws -> String? {
-        if case .blob(let bytes) = value {
-            var text = Array("\\x".utf8)
-            appendHex(bytes, to: &text)
-            return String(decoding: text, as: UTF8.self)
-        }
+        if case .blob(let bytes) = value { return "\\x" + Digest.hexadecimal(bytes) }
         guard let text = value.text else { return nil }
         guard !text.utf8.contains(0) else { throw nul }
         return text
@@ -98,7 +94,7 @@ enum PostgresText {
         for value in row {
             if case .blob(let bytes) = value {
                 output += "\\\\x".utf8
-                appendHex(bytes, to: &output)
+                output += Digest.hexadecimal(bytes).utf8
             } else if var text = value.text {
                 try text.withUTF8 { try appendEscaped($0, to: &output) }
             } else {
@@ -121,13 +117,6 @@ enum PostgresText {
             case backslash: output += "\\\\".utf8
             default: output.append(byte)
             }
-        }
-    }
-
-    private static func appendHex(_ bytes: [UInt8], to output: inout [UInt8]) {
-        for byte in bytes {
-            output.append(hexDigits[Int(byte >> 4)])
-            output.append(hexDigits[Int(byte & 15)])
         }
     }
 }

@@ -1,4 +1,5 @@
 import Foundation
+import Hashing
 package import JSON
 
 /// Puts `***` in place of secrets. It guards against accidents: a job that wants to show a secret can disguise it.
@@ -45,7 +46,7 @@ package struct SecretMask: Sendable {
             return String(text.prefix((offset + bytes.count) * 4 / 3).dropFirst((offset * 4 + 2) / 3))
         }
         let base64 = [Data(bytes).base64EncodedString()] + parts.filter { $0.utf8.count >= 8 }
-        let hexadecimal = bytes.map { ($0 < 16 ? "0" : "") + String($0, radix: 16) }.joined()
+        let hexadecimal = Digest.hexadecimal(bytes)
         return base64 + base64.map { String($0.map { $0 == "+" ? "-" : $0 == "/" ? "_" : $0 }) }
             + (hexadecimal.utf8.count >= distinctiveBytes ? [hexadecimal, hexadecimal.uppercased()] : [])
     }

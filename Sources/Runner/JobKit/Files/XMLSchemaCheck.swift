@@ -1,4 +1,5 @@
 import CJobs
+import Encodings
 
 /// Checks one XML document against an XSD as it streams by, with libxml2. The library gets the schema's files from the
 /// job, so they stay within the allowed folders, and nothing is fetched from the network.
@@ -31,10 +32,7 @@ package final class XMLSchemaCheck {
         deinit { content?.deallocate() }
 
         var address: String {
-            let bytes = names.joined(separator: "/").utf8
-            return Self.base
-                + bytes.map { $0 == UInt8(ascii: "/") ? "/" : "%" + String(0x100 + Int($0), radix: 16).dropFirst() }
-                .joined()
+            Self.base + PercentEncoding.encode(names.joined(separator: "/")) { $0 == UInt8(ascii: "/") }.lowercased()
         }
 
         /// An address on the web stands for the file of the same name beside the main schema.

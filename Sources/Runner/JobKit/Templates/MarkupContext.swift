@@ -1,3 +1,5 @@
+import Encodings
+
 /// Follows the text of an HTML template far enough to tell how a value has to be escaped.
 struct MarkupContext {
     private enum Place { case content, comment, styleTag, style }
@@ -24,19 +26,10 @@ struct MarkupContext {
 
     /// Neither form has a bracket or a quotation mark, so a value stays text even if its place was misjudged.
     static func escaped(_ text: String, inStyle: Bool) -> String {
-        var result = ""
-        for scalar in text.unicodeScalars {
-            switch scalar {
-            case _ where inStyle && (scalar.value < 32 || "&<>\"'\\".unicodeScalars.contains(scalar)):
-                result += "\\\(String(scalar.value, radix: 16)) "
-            case "&": result += "&amp;"
-            case "<": result += "&lt;"
-            case ">": result += "&gt;"
-            case "\"": result += "&quot;"
-            case "'": result += "&#39;"
-            default: result.unicodeScalars.append(scalar)
-            }
-        }
-        return result
+        guard inStyle else { return XMLText.escapedMarkup(text) }
+        return text.unicodeScalars.map { scalar -> String in
+            let isSpecial = scalar.value < 32 || "&<>\"'\\".unicodeScalars.contains(scalar)
+            return isSpecial ? "\\\(String(scalar.value, radix: 16)) " : String(scalar)
+        }.joined()
     }
 }

@@ -1,5 +1,5 @@
+import Encodings
 import Foundation
-import ProcessKit
 
 extension URL {
     /// Encodes the characters that a path or query may not contain, and keeps what is already encoded. Foundation
@@ -17,7 +17,7 @@ extension URL {
             if isAlphanumeric || isEscape || "-._~!$&'()*+,;=:@/?#".contains(character) {
                 encoded.append(character)
             } else {
-                encoded += (byte < 16 ? "%0" : "%") + String(byte, radix: 16, uppercase: true)
+                encoded += PercentEncoding.escape(byte)
             }
         }
         self.init(string: encoded, relativeTo: base)

@@ -1,4 +1,5 @@
 import CommandLineClient
+import Encodings
 import JSON
 import JSONSchema
 import JobKit

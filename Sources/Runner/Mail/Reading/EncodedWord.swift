@@ -35,7 +35,7 @@ struct EncodedWord {
         let joined = words.flatMap(\.content)[...]
         guard first.isBase64 else {
             let spaced = joined.map { $0 == UInt8(ascii: "_") ? 32 : $0 }
-            return MailCharset.decode(unescaped(spaced, after: equals), label: first.charset)
+            return MailCharset.decode(PercentEncoding.decode(bytes: spaced, sign: equals), label: first.charset)
         }
         var pieces = words.map { base64($0.content) }
         // Others leave out the padding of each word, but then no bits are left over.
@@ -47,17 +47,6 @@ struct EncodedWord {
         var decoded = MailCharset.decode(pieces.flatMap(\.bytes), label: first.charset)
         decoded.isExact = decoded.isExact && pieces.allSatisfy(\.isExact)
         return decoded
-    }
-
-    /// Replaces each `sign` and two hexadecimal digits with their byte.
-    static func unescaped(_ bytes: [UInt8], after sign: UInt8) -> [UInt8] {
-        var (rest, output) = (bytes[...], [UInt8]())
-        while let byte = rest.popFirst() {
-            let digits = byte == sign ? rest.prefix(2).compactMap { Character(Unicode.Scalar($0)).hexDigitValue } : []
-            output.append(digits.count == 2 ? UInt8(digits[0] * 16 + digits[1]) : byte)
-            if digits.count == 2 { rest = rest.dropFirst(2) }
-        }
-        return output
     }
 
     /// Skips what is not Base64, and goes on after padding.

@@ -1,3 +1,4 @@
+import Encodings
 import Foundation
 
 /// The value of a header as it was sent. It is decoded here, because GMime 3.2.13 stops at the first encoded word that
@@ -91,8 +92,7 @@ struct RawHeader {
         if pieces[0].isEncoded, fields.count == 3 {
             (label, pieces[0].bytes) = (String(decoding: fields[0], as: UTF8.self), Array(fields[2]))
         }
-        let percent = UInt8(ascii: "%")
-        let content = pieces.flatMap { $0.isEncoded ? EncodedWord.unescaped($0.bytes, after: percent) : $0.bytes }
+        let content = pieces.flatMap { $0.isEncoded ? PercentEncoding.decode(bytes: $0.bytes) : $0.bytes }
         return MailCharset.decode(content, label: label)
     }
 
@@ -127,9 +127,5 @@ struct RawHeader {
 
     private static func isSpace(_ byte: UInt8) -> Bool { byte == 32 || byte == 9 }
 
-    private static func trimmed(_ bytes: ArraySlice<UInt8>) -> ArraySlice<UInt8> {
-        var rest = bytes.drop(while: isSpace)
-        while rest.last.map(isSpace) == true { rest.removeLast() }
-        return rest
-    }
+    private static func trimmed(_ bytes: ArraySlice<UInt8>) -> ArraySlice<UInt8> { bytes.trimming(where: isSpace) }
 }

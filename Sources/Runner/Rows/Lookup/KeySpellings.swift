@@ -1,3 +1,4 @@
+import Encodings
 import JobKit
 
 /// Finds the keys of a lookup that differ from a wanted one only in blanks at their ends, in case, or in the zeros of a
@@ -71,9 +72,7 @@ final class KeySpellings {
 
     private func append(part: ByteSpan) {
         if part.allSatisfy({ $0 < 0x80 }) { return append(trimmed: part.trimmed) }
-        var text = part.text.drop(while: \.isWhitespace)
-        while text.last?.isWhitespace == true { text.removeLast() }
-        var upper = text.uppercased()
+        var upper = part.text.trimmed.uppercased()
         upper.withUTF8(append(trimmed:))
     }
 

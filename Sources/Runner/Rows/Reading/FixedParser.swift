@@ -1,3 +1,4 @@
+import Encodings
 import JSON
 import JobKit
 
@@ -213,9 +214,7 @@ final class FixedParser: DocumentParser {
     private func row(fields: [Record]) -> JSONValue {
         var object = JSONObject()
         for (column, padded) in zip(columns, fields) {
-            var field = padded.drop { $0 == " " }
-            while field.last == " " { field.removeLast() }
-            object.set(column.name, .string(String(field)))
+            object.set(column.name, .string(String(padded.trimming { $0 == " " })))
         }
         return .object(object)
     }

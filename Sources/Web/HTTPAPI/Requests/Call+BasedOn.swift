@@ -1,3 +1,5 @@
+import Encodings
+
 extension Shape {
     /// The query of a route that replaces something within a tenant, if the caller has seen its last change.
     package static let inTenantBasedOn = Shape.inTenant.and(["basedOn?": .name])

@@ -52,13 +52,13 @@ extension Call {
     /// All values of a query parameter, which may be repeated or have several with commas between them.
     package func queryValues(_ name: String) -> [String] {
         self.request.target.query.split(separator: "&").filter { $0.hasPrefix(name + "=") }.flatMap { pair in
-            Self.unescaped(pair.dropFirst(name.count + 1).utf8).split(separator: ",", omittingEmptySubsequences: false)
+            PercentEncoding.decode(pair.dropFirst(name.count + 1).utf8).split(separator: ",", omittingEmptySubsequences: false)
                 .map(String.init)
         }
     }
 
     /// The first value of a query parameter.
-    package func queryText(_ name: String) -> String? { self.queryValue(name).map { Self.unescaped($0.utf8) } }
+    package func queryText(_ name: String) -> String? { self.queryValue(name).map { PercentEncoding.decode($0.utf8) } }
 
     package func queryNumber(_ name: String, in bounds: ClosedRange<Int64>) throws(Problem) -> Int64? {
         guard let text = self.queryText(name) else { return nil }
@@ -85,26 +85,6 @@ extension Call {
 
     /// The segments of the path, with `%XX` decoded.
     package var segments: [String] {
-        self.request.target.path.utf8.split(separator: UInt8(ascii: "/")).map(Self.unescaped)
-    }
-
-    /// A part of a request's target, with `%XX` decoded.
-    package static func unescaped(_ part: Substring.UTF8View) -> String {
-        guard part.contains(UInt8(ascii: "%")) else { return String(decoding: part, as: UTF8.self) }
-        return String(decoding: Self.unescapedBytes(part), as: UTF8.self)
-    }
-
-    package static func unescapedBytes(_ part: Substring.UTF8View) -> [UInt8] {
-        var (rest, bytes) = (part, [UInt8]())
-        while let byte = rest.popFirst() {
-            let digits = rest.prefix(2).compactMap { Character(Unicode.Scalar($0)).hexDigitValue }
-            guard byte == UInt8(ascii: "%"), digits.count == 2 else {
-                bytes.append(byte)
-                continue
-            }
-            bytes.append(UInt8(digits[0] << 4 | digits[1]))
-            rest = rest.dropFirst(2)
-        }
-        return bytes
+        self.request.target.path.utf8.split(separator: UInt8(ascii: "/")).map(PercentEncoding.decode)
     }
 }

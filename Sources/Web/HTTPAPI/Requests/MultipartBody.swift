@@ -1,3 +1,5 @@
+import Encodings
+
 /// The parts of a `multipart/form-data` body (RFC 7578 over RFC 2046). The caller limits the size of the body. This
 /// type limits the number of parts and the size of their headers.
 package struct MultipartBody {
@@ -166,9 +168,6 @@ struct HeaderValue {
     }
 
     private static func trimmed(_ text: Substring) -> String {
-        var text = text
-        while text.first == " " || text.first == "\t" { text = text.dropFirst() }
-        while text.last == " " || text.last == "\t" { text = text.dropLast() }
-        return String(text)
+        String(text.trimming { $0 == " " || $0 == "\t" })
     }
 }

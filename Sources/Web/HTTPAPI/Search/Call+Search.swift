@@ -1,3 +1,4 @@
+import Encodings
 package import Gateway
 package import JSON
 package import StateMachine

@@ -1,4 +1,5 @@
 import BPMNParsing
+import Encodings
 import JobSchema
 
 /// Finds the templates among a job's arguments whose values need escaping.

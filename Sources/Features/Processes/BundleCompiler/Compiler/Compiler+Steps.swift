@@ -1,4 +1,5 @@
 import BPMNParsing
+import Encodings
 import FEELChecking
 import JSON
 

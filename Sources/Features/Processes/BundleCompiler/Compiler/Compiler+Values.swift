@@ -1,4 +1,5 @@
 import BPMNParsing
+import Encodings
 import FEEL
 import FEELChecking
 import JSON
@@ -172,13 +173,5 @@ extension Compiler {
         template.texts.append(String(rest))
         let parts = self.escapings[node.position]?.parts(of: template) ?? template.parts
         return Formula(source: "string join([" + parts.map(\.source).joined(separator: ", ") + "])", of: parts)
-    }
-}
-
-extension Substring {
-    var trimmed: Substring {
-        var rest = self.drop(while: \.isWhitespace)
-        while rest.last?.isWhitespace ?? false { rest.removeLast() }
-        return rest
     }
 }

@@ -1,3 +1,5 @@
+import Encodings
+
 /// Keeps the values of a template from being read as part of the text around them. All of it compiles to FEEL, so
 /// runners of every release get arguments that they know.
 enum Escaping {
@@ -33,7 +35,7 @@ enum Escaping {
         }
     }
 
-    private static let entities = [("&", "&amp;"), ("<", "&lt;"), (">", "&gt;"), ("\"", "&quot;"), ("'", "&#39;")]
+    private static let entities: [(String, String)] = ["&", "<", ">", "\"", "'"].map { ($0, XMLText.escapedMarkup($0)) }
 
     private static func html(_ template: Template) -> [Formula] {
         var template = template
@@ -129,7 +131,7 @@ enum Escaping {
             for byte in "%/?#&+=;\\".utf8 {
                 let character = String(Unicode.Scalar(byte))
                 let pattern = character == "\\" ? "\\\\" : "[\(character)]"
-                value = value.replacing(pattern, with: "%" + String(byte, radix: 16, uppercase: true))
+                value = value.replacing(pattern, with: PercentEncoding.escape(byte))
             }
             template.values[index] = value
         }

@@ -327,10 +327,5 @@ struct Expressions: EnginePart, EmitsEvents, UsesTransaction, UsesOutputCollecti
 }
 
 extension Substring {
-    func trimmingSpaces() -> String {
-        var rest = self
-        while rest.first == " " { rest.removeFirst() }
-        while rest.last == " " { rest.removeLast() }
-        return String(rest)
-    }
+    func trimmingSpaces() -> String { String(self.trimming { $0 == " " }) }
 }

@@ -1,3 +1,5 @@
+import Encodings
+
 /// `IF condition THEN MIGRATE TO "process"`. The target may name a version, as in `"process:3"`.
 struct MigrationRule: Hashable, Sendable {
     let condition: String
@@ -12,7 +14,7 @@ struct MigrationRule: Hashable, Sendable {
             "The rule '\(text.prefix(200))' is malformed. Write it as: IF (guests > 100) THEN MIGRATE TO \"process\""
         )
         // From the end, because the condition may contain any of the keywords.
-        var rest = Self.trimmed(text[...])
+        var rest = text[...].trimmed
         var target: Substring
         if rest.last == "\"", let quote = rest.dropLast().lastIndex(of: "\"") {
             target = rest[quote...].dropFirst().dropLast()
@@ -22,13 +24,13 @@ struct MigrationRule: Hashable, Sendable {
             rest = rest.dropLast(target.count)
         }
         for keyword in ["TO", "MIGRATE", "THEN"] {
-            rest = Self.trimmed(rest)
+            rest = rest.trimmed
             guard rest.suffix(keyword.count).uppercased() == keyword else { throw malformed }
             rest = rest.dropLast(keyword.count)
             guard !Self.isInWord(rest.last) else { throw malformed }
         }
         guard rest.prefix(2).uppercased() == "IF", !Self.isInWord(rest.dropFirst(2).first) else { throw malformed }
-        condition = String(Self.trimmed(rest.dropFirst(2)))
+        condition = String(rest.dropFirst(2).trimmed)
         if let colon = target.lastIndex(of: ":") {
             guard let number = Int32(target[colon...].dropFirst()), number > 0 else { throw malformed }
             version = number
@@ -42,11 +44,5 @@ struct MigrationRule: Hashable, Sendable {
 
     private static func isInWord(_ character: Character?) -> Bool {
         character.map { $0.isLetter || $0.isNumber || $0 == "_" } ?? false
-    }
-
-    private static func trimmed(_ text: Substring) -> Substring {
-        var rest = text.drop { $0.isWhitespace }
-        while rest.last?.isWhitespace == true { rest.removeLast() }
-        return rest
     }
 }
