@@ -56,27 +56,18 @@ struct FolderStore: FileStore {
 
     private func entries(of folder: String) throws -> [(name: String, isFolder: Bool)] {
         let path = "\(root)/\(folder)"
-        guard let directory = opendir(path) else {
-            let number = errno
-            if number == ENOENT { return [] }
-            throw SystemFailure.system("list '\(path)'", number)
-        }
-        defer { closedir(directory) }
-        var entries: [(name: String, isFolder: Bool)] = []
-        while true {
-            errno = 0
-            guard let entry = readdir(directory) else { break }
-            let name = withUnsafePointer(to: &entry.pointee.d_name) {
-                $0.withMemoryRebound(to: CChar.self, capacity: 256) { String(cString: $0) }
+        do throws(FileCalls.Failure) {
+            let (names, failure) = try FileCalls.list(path)
+            // A list that was cut short would pass for files that are gone.
+            if let failure { throw failure }
+            return names.map { name in
+                var status = stat()
+                return (name, lstat("\(path)/\(name)", &status) == 0 && status.st_mode & S_IFMT == S_IFDIR)
             }
-            if name == "." || name == ".." { continue }
-            var status = stat()
-            let isFolder = lstat("\(path)/\(name)", &status) == 0 && status.st_mode & S_IFMT == S_IFDIR
-            entries.append((name, isFolder))
+        } catch {
+            if error.number == ENOENT { return [] }
+            throw SystemFailure.system("list '\(path)'", error.number)
         }
-        // A list that was cut short would pass for files that are gone.
-        guard case let number = errno, number != 0 else { return entries }
-        throw SystemFailure.system("list '\(path)'", number)
     }
 
     private func draft(of path: String, _ content: [UInt8]) throws -> FileReplacement {

@@ -18,20 +18,12 @@ struct CertificateFiles {
         let descriptor = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK)
         guard descriptor >= 0 else { throw .input("Cannot read '\(path)': \(lastError())") }
         defer { close(descriptor) }
-        var bytes: [UInt8] = []
-        var chunk = [UInt8](repeating: 0, count: 65_536)
-        while true {
-            let count = readBytes(descriptor, &chunk, chunk.count)
-            if count == 0 { return bytes }
-            guard count > 0 else {
-                if errno == EINTR { continue }
-                throw .input("Cannot read '\(path)': \(lastError())")
-            }
-            bytes.append(contentsOf: chunk[..<count])
-            guard bytes.count <= bytesLimit else {
-                throw .input("'\(path)' is larger than \(bytesLimit) bytes")
-            }
+        let bytes: [UInt8]
+        do { bytes = try FileCalls.read(descriptor, stoppingAbove: bytesLimit) } catch {
+            throw .input("Cannot read '\(path)': \(error)")
         }
+        guard bytes.count <= bytesLimit else { throw .input("'\(path)' is larger than \(bytesLimit) bytes") }
+        return bytes
     }
 
     /// Creates the folder and its missing parents with mode 0700. An existing folder is left unchanged.
@@ -130,8 +122,4 @@ struct CertificateFiles {
     }
 
     private static func lastError() -> String { String(cString: strerror(errno)) }
-}
-
-private func readBytes(_ descriptor: Int32, _ buffer: UnsafeMutableRawPointer, _ count: Int) -> Int {
-    read(descriptor, buffer, count)
 }

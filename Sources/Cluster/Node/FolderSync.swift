@@ -1,4 +1,5 @@
 import Glibc
+import StorageFiles
 
 /// Syncs the existing content of a data folder. An earlier process may have exited before syncing its files or their
 /// folders, and nothing may be relied on while a power cut could still lose it.
@@ -13,17 +14,13 @@ enum FolderSync {
 
     private static func settle(_ path: String, _ keepsCached: Bool, depth: Int) throws {
         guard depth <= depthLimit else { return }
-        guard let stream = opendir(path) else {
+        let names: [String]
+        do { names = try FileCalls.list(path).names } catch {
             // Not a folder of ours, such as `lost+found`.
-            if errno == EACCES, depth > 0 { return }
-            throw DataFolderError("Cannot list the folder '\(path)': \(DataFolder.lastError())")
+            if error.number == EACCES, depth > 0 { return }
+            throw DataFolderError("Cannot list the folder '\(path)': \(error)")
         }
-        defer { closedir(stream) }
-        while let entry = readdir(stream) {
-            let name = withUnsafePointer(to: &entry.pointee.d_name) { name in
-                name.withMemoryRebound(to: CChar.self, capacity: 256) { String(cString: $0) }
-            }
-            if name == "." || name == ".." { continue }
+        for name in names {
             if depth == 0, name == DataFolder.bulkFolderName { continue }
             var facts = stat()
             guard lstat("\(path)/\(name)", &facts) == 0 else { continue }

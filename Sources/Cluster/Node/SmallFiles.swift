@@ -13,21 +13,14 @@ extension DataFolder {
         }
         defer { close(descriptor) }
         var buffer = [UInt8](repeating: 0, count: limit + 1)
-        var count = 0
-        while count < buffer.count {
-            let length = buffer.count - count
-            let more = buffer.withUnsafeMutableBytes { read(descriptor, $0.baseAddress?.advanced(by: count), length) }
-            if more < 0 && errno == EINTR { continue }
-            guard more >= 0 else {
-                throw DataFolderError("Cannot read '\(path)': \(lastError())")
+        let count = try buffer.withUnsafeMutableBytes { space -> Int in
+            do { return try FileCalls.fill(space, from: descriptor) } catch {
+                throw DataFolderError("Cannot read '\(path)': \(error)")
             }
-            if more == 0 {
-                buffer.removeLast(buffer.count - count)
-                return buffer
-            }
-            count += more
         }
-        throw DataFolderError("'\(path)' is larger than \(limit) bytes")
+        guard count <= limit else { throw DataFolderError("'\(path)' is larger than \(limit) bytes") }
+        buffer.removeLast(buffer.count - count)
+        return buffer
     }
 
     /// The first line of a small file; nil if there is none.

@@ -2,6 +2,7 @@ import Dispatch
 import Glibc
 import SQLite
 import StateMachine
+import StorageFiles
 import Synchronization
 
 /// Copies the file of a live database byte by byte, which is faster than SQLite's backup API.
@@ -104,12 +105,8 @@ final class NewFile {
     deinit { close(descriptor) }
 
     func append(_ piece: UnsafeRawBufferPointer) throws {
-        var rest = piece
-        while !rest.isEmpty {
-            let count = write(descriptor, rest.baseAddress, rest.count)
-            if count < 0, errno == EINTR { continue }
-            guard count > 0 else { throw FolderError(operation: "write", path: path, number: errno) }
-            rest = UnsafeRawBufferPointer(rebasing: rest[count...])
+        do { try FileCalls.write(piece, to: descriptor) } catch {
+            throw FolderError(operation: "write", path: path, number: error.number)
         }
     }
 }

@@ -1,4 +1,5 @@
 import Glibc
+import StorageFiles
 
 /// A failed system call on a file or folder of the store.
 package struct FolderError: Error, Hashable, Sendable, CustomStringConvertible {
@@ -50,18 +51,9 @@ enum Folder {
 
     /// Without `.` and `..`; in no order.
     static func names(in path: String) throws -> [String] {
-        guard let stream = opendir(path) else {
-            throw FolderError(operation: "list the folder", path: path, number: errno)
+        do { return try FileCalls.list(path).names } catch {
+            throw FolderError(operation: "list the folder", path: path, number: error.number)
         }
-        defer { closedir(stream) }
-        var names: [String] = []
-        while let entry = readdir(stream) {
-            let name = withUnsafePointer(to: &entry.pointee.d_name) { name in
-                name.withMemoryRebound(to: CChar.self, capacity: 256) { String(cString: $0) }
-            }
-            if name != ".", name != ".." { names.append(name) }
-        }
-        return names
     }
 
     static func remove(_ path: String) throws {
@@ -118,13 +110,9 @@ enum Folder {
         let memory = UnsafeMutableRawBufferPointer.allocate(byteCount: pieceBytes, alignment: 16)
         defer { memory.deallocate() }
         while true {
-            var filled = 0
-            while filled < pieceBytes {
-                let count = Glibc.read(descriptor, memory.baseAddress.map { $0 + filled }, pieceBytes - filled)
-                if count < 0, errno == EINTR { continue }
-                guard count >= 0 else { throw FolderError(operation: "read", path: path, number: errno) }
-                if count == 0 { break }
-                filled += count
+            let filled: Int
+            do { filled = try FileCalls.fill(memory, from: descriptor) } catch {
+                throw FolderError(operation: "read", path: path, number: error.number)
             }
             if filled > 0 { try body(UnsafeRawBufferPointer(rebasing: memory[..<filled])) }
             if filled < pieceBytes { return }

@@ -1,4 +1,5 @@
 package import Glibc
+import StorageFiles
 
 /// File system helpers for tools and tests.
 package enum Files {
@@ -7,18 +8,9 @@ package enum Files {
         let descriptor = open(path, O_RDONLY | O_CLOEXEC)
         guard descriptor >= 0 else { throw SystemFailure.system("read '\(path)'") }
         defer { close(descriptor) }
-        var content: [UInt8] = []
-        var buffer = [UInt8](repeating: 0, count: 64 << 10)
-        while content.count < limit {
-            let count = buffer.withUnsafeMutableBytes { Glibc.read(descriptor, $0.baseAddress, $0.count) }
-            if count < 0 {
-                if errno == EINTR { continue }
-                throw SystemFailure.system("read '\(path)'")
-            }
-            if count == 0 { return content }
-            content += buffer[..<count]
+        do { return try FileCalls.read(descriptor, stoppingAbove: limit - 1) } catch {
+            throw SystemFailure.system("read '\(path)'", error.number)
         }
-        return content
     }
 
     /// The bytes of a file; nil when it cannot be read.
@@ -40,14 +32,8 @@ package enum Files {
     /// Writes all bytes to an open file, at its position.
     /// - Parameter path: what an error calls the file.
     package static func append(_ bytes: [UInt8], to descriptor: Int32, path: String) throws {
-        var position = 0
-        while position < bytes.count {
-            let count = bytes[position...].withUnsafeBytes { Glibc.write(descriptor, $0.baseAddress, $0.count) }
-            if count < 0 {
-                if errno == EINTR { continue }
-                throw SystemFailure.system("write '\(path)'")
-            }
-            position += count
+        do { try FileCalls.write(bytes, to: descriptor) } catch {
+            throw SystemFailure.system("write '\(path)'", error.number)
         }
     }
 
@@ -93,16 +79,7 @@ extension Files {
 
     /// The names in a folder, sorted; empty when it is not there.
     package static func names(in folder: String) -> [String] {
-        guard let directory = opendir(folder) else { return [] }
-        defer { closedir(directory) }
-        var names: [String] = []
-        while let entry = readdir(directory) {
-            let name = withUnsafePointer(to: &entry.pointee.d_name) {
-                $0.withMemoryRebound(to: CChar.self, capacity: 256) { String(cString: $0) }
-            }
-            if name != ".", name != ".." { names.append(name) }
-        }
-        return names.sorted()
+        (try? FileCalls.list(folder))?.names.sorted() ?? []
     }
 
     /// Visits a folder's contents in post-order, down to a depth of 32. Links are not followed.

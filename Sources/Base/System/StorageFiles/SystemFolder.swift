@@ -10,18 +10,13 @@ package final class SystemFolder: StorageFolder {
     private func path(of name: String) -> String { "\(self.path)/\(name)" }
 
     package func names() throws(StorageError) -> [String] {
-        guard let stream = opendir(self.path) else { throw .system("list '\(self.path)'") }
-        defer { closedir(stream) }
-        var names: [String] = []
-        errno = 0
-        while let entry = readdir(stream) {
-            let name = withUnsafePointer(to: &entry.pointee.d_name) {
-                $0.withMemoryRebound(to: CChar.self, capacity: Int(NAME_MAX) + 1) { String(cString: $0) }
-            }
-            if name != ".", name != ".." { names.append(name) }
+        do throws(FileCalls.Failure) {
+            let (names, failure) = try FileCalls.list(self.path)
+            if let failure { throw failure }
+            return names.sorted()
+        } catch {
+            throw .system("list '\(self.path)'", error.number)
         }
-        guard errno == 0 else { throw .system("list '\(self.path)'") }
-        return names.sorted()
     }
 
     package func open(_ name: String) throws(StorageError) -> (any StorageFile)? {

@@ -1,4 +1,5 @@
 import Glibc
+import StorageFiles
 
 /// Reads whole files that a user names.
 package enum FileContents {
@@ -21,25 +22,11 @@ package enum FileContents {
     }
 
     private static func readAll(_ descriptor: Int32, name: String, limit: Int) throws(ClientFailure) -> [UInt8] {
-        var bytes: [UInt8] = []
-        var chunk = [UInt8](repeating: 0, count: 65_536)
-        while true {
-            let count = unistdRead(descriptor, &chunk, chunk.count)
-            if count == 0 { return bytes }
-            guard count > 0 else {
-                let number = errno
-                if number == EINTR { continue }
-                throw .usage("cannot read \(name): \(SystemInfo.description(of: number))")
-            }
-            bytes.append(contentsOf: chunk[..<count])
-            guard bytes.count <= limit else {
-                throw .usage("\(name) is too large; the limit is \(limit) bytes")
-            }
+        let bytes: [UInt8]
+        do { bytes = try FileCalls.read(descriptor, stoppingAbove: limit) } catch {
+            throw .usage("cannot read \(name): \(SystemInfo.description(of: error.number))")
         }
+        guard bytes.count <= limit else { throw .usage("\(name) is too large; the limit is \(limit) bytes") }
+        return bytes
     }
-}
-
-/// `read(2)`, named apart from the methods called `read` above.
-private func unistdRead(_ descriptor: Int32, _ buffer: UnsafeMutableRawPointer, _ count: Int) -> Int {
-    read(descriptor, buffer, count)
 }

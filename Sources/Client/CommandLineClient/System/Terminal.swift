@@ -1,4 +1,5 @@
 import Glibc
+import StorageFiles
 import Synchronization
 
 /// The capabilities of the output terminal.
@@ -88,22 +89,7 @@ package enum Console {
 
     /// Zero, or the error number.
     private static func write(_ text: String, to descriptor: Int32) -> Int32 {
-        var text = text
-        return text.withUTF8 { buffer in
-            var rest = UnsafeRawBufferPointer(buffer)[...]
-            while !rest.isEmpty {
-                let count = unistdWrite(descriptor, UnsafeRawBufferPointer(rebasing: rest))
-                if count > 0 {
-                    rest = rest.dropFirst(count)
-                } else if errno != EINTR {
-                    return errno
-                }
-            }
-            return 0
-        }
+        do { try FileCalls.write(Array(text.utf8), to: descriptor) } catch { return error.number }
+        return 0
     }
-}
-
-private func unistdWrite(_ descriptor: Int32, _ bytes: UnsafeRawBufferPointer) -> Int {
-    write(descriptor, bytes.baseAddress, bytes.count)
 }

@@ -2,6 +2,7 @@ import CommandLineClient
 import CommandParsing
 import Glibc
 import JSON
+import StorageFiles
 
 struct ObjectsCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
@@ -178,12 +179,9 @@ struct ObjectsCommand: AsyncParsableCommand {
             let transfer = ObjectTransfer(session.connection)
             try await session.withProgress({ "got \(transfer.progress)" }, isQuiet: isatty(descriptor) == 1) {
                 try await transfer.get(request, fields: fields) { piece in
-                    var rest = piece[...]
-                    while !rest.isEmpty {
-                        let count = rest.withUnsafeBytes { write(descriptor, $0.baseAddress, $0.count) }
-                        if count < 0, errno == EPIPE { throw ClientFailure(code: .outputClosed, message: "") }
-                        guard count >= 0 || errno == EINTR else { throw ClientFailure.file("write", name) }
-                        rest = rest.dropFirst(max(0, count))
+                    do throws(FileCalls.Failure) { try FileCalls.write(piece, to: descriptor) } catch {
+                        if error.number == EPIPE { throw ClientFailure(code: .outputClosed, message: "") }
+                        throw ClientFailure.file("write", name, error.number)
                     }
                 }
             }

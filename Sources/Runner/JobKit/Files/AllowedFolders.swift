@@ -1,4 +1,5 @@
 package import Glibc
+import StorageFiles
 
 /// An open file or folder, closed with its object.
 package final class Descriptor: Sendable {
@@ -18,12 +19,7 @@ package final class Descriptor: Sendable {
 
     /// Writes all of the bytes.
     package func write(_ bytes: [UInt8], path: String) throws {
-        var rest = bytes[...]
-        while !rest.isEmpty {
-            let count = rest.withUnsafeBytes { Glibc.write(number, $0.baseAddress, $0.count) }
-            guard count >= 0 || errno == EINTR else { throw JobFailure.file("write", path) }
-            rest = rest.dropFirst(max(0, count))
-        }
+        do { try FileCalls.write(bytes, to: number) } catch { throw JobFailure.file("write", path, error.number) }
     }
 }
 
