@@ -10,7 +10,11 @@ package enum PercentEncoding {
         if text.utf8.allSatisfy(isKept) { return text }
         var bytes: [UInt8] = []
         for byte in text.utf8 {
-            if isKept(byte) { bytes.append(byte) } else { bytes += [0x25, Self.digit(byte >> 4), Self.digit(byte & 15)] }
+            if isKept(byte) {
+                bytes.append(byte)
+            } else {
+                bytes += [0x25, Self.digit(byte >> 4), Self.digit(byte & 15)]
+            }
         }
         return String(decoding: bytes, as: UTF8.self)
     }

@@ -1,6 +1,5 @@
 import CommandParsing
 import Encodings
-import ProcessKit
 
 /// Chooses instances by when they ended.
 package struct PeriodOptions: ParsableArguments {

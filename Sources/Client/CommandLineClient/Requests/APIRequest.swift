@@ -1,6 +1,5 @@
 import Encodings
 package import JSON
-import ProcessKit
 
 /// One request to the public REST API, without the server's address, so that it can be tested without a network.
 package struct APIRequest: Equatable, Sendable {

@@ -125,7 +125,9 @@ enum DocumentRoutes {
         return name
     }
 
-    private static func named(_ call: Call) throws -> ObjectName { try name(PercentEncoding.decode(call.parameter.utf8), call) }
+    private static func named(_ call: Call) throws -> ObjectName {
+        try name(PercentEncoding.decode(call.parameter.utf8), call)
+    }
 
     private static func found(_ call: Call) async throws -> FoundObject {
         try await call.object(named(call), contentHash: call.queryText("contentHash").flatMap { $0.isEmpty ? nil : $0 })

@@ -66,7 +66,9 @@ extension ModelBuilder {
 
     /// The items of a comma-separated attribute.
     private func words(of attribute: String, at node: Int) -> [String] {
-        (self.tree.attribute(attribute, of: node) ?? "").split(separator: ",").map { String($0.trimmed) }.filter { !$0.isEmpty }
+        (self.tree.attribute(attribute, of: node) ?? "").split(separator: ",").map { String($0.trimmed) }.filter {
+            !$0.isEmpty
+        }
     }
 
     /// - Returns: nil for all.

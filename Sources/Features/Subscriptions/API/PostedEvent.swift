@@ -152,6 +152,9 @@ struct PostedEvent {
                 bytes.append(byte == UInt8(ascii: "\\") ? rest.popFirst() ?? byte : byte)
             }
         }
-        return String(validating: PercentEncoding.decode(bytes: Array(String(decoding: bytes, as: UTF8.self).utf8)), as: UTF8.self)
+        return String(
+            validating: PercentEncoding.decode(bytes: Array(String(decoding: bytes, as: UTF8.self).utf8)),
+            as: UTF8.self
+        )
     }
 }

@@ -52,8 +52,11 @@ extension Call {
     /// All values of a query parameter, which may be repeated or have several with commas between them.
     package func queryValues(_ name: String) -> [String] {
         self.request.target.query.split(separator: "&").filter { $0.hasPrefix(name + "=") }.flatMap { pair in
-            PercentEncoding.decode(pair.dropFirst(name.count + 1).utf8).split(separator: ",", omittingEmptySubsequences: false)
-                .map(String.init)
+            PercentEncoding.decode(pair.dropFirst(name.count + 1).utf8).split(
+                separator: ",",
+                omittingEmptySubsequences: false
+            )
+            .map(String.init)
         }
     }
 
