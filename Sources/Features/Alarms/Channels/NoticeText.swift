@@ -121,5 +121,10 @@ struct NoticeText {
         return "<\(3 * 8 + level)>thalweg: \(subject): \(lines.joined(separator: " "))"
     }
 
-    private static func text(_ time: GroupTime) -> String { DateTime.text(time.rawValue) }
+    private static let timeStyle = Date.ISO8601FormatStyle(includingFractionalSeconds: true)
+
+    private static func text(_ time: GroupTime) -> String {
+        // Half a millisecond more, because the format rounds down.
+        Date(timeIntervalSince1970: (Double(time.rawValue) + 0.5) / 1_000).formatted(timeStyle)
+    }
 }
