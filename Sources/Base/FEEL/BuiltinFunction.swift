@@ -1,4 +1,4 @@
-import Encodings
+import Basics
 
 /// A built-in function: its name, the forms in which it takes arguments, and what it does.
 package final class BuiltinFunction: Sendable {

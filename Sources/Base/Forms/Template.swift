@@ -1,4 +1,4 @@
-import Encodings
+import Basics
 import FEEL
 
 /// A text with `{{expression}}`, `{{#if condition}}…{{/if}}` and `{{#loop list}}…{{/loop}}`.

@@ -1,5 +1,5 @@
-internal import COpenSSL
 import Basics
+internal import COpenSSL
 import System
 
 /// A private key. Confined to the thread that created it.

@@ -1,4 +1,4 @@
-import Hashing
+import Basics
 package import Records
 
 /// A value as a table of a state holds it.

@@ -1,5 +1,5 @@
 import Glibc
-import StorageFiles
+import System
 
 /// Syncs the existing content of a data folder. An earlier process may have exited before syncing its files or their
 /// folders, and nothing may be relied on while a power cut could still lose it.

@@ -2,8 +2,8 @@ import Dispatch
 import Glibc
 import SQLite
 import StateMachine
-import StorageFiles
 import Synchronization
+import System
 
 /// Copies the file of a live database byte by byte, which is faster than SQLite's backup API.
 struct DatabaseFileCopy {

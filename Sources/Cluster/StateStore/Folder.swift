@@ -1,5 +1,5 @@
 import Glibc
-import StorageFiles
+import System
 
 /// A failed system call on a file or folder of the store.
 package struct FolderError: Error, Hashable, Sendable, CustomStringConvertible {

@@ -1,6 +1,6 @@
+import Basics
 import BuiltInJobs
 import CommandLineClient
-import Encodings
 import JSON
 import JobKit
 import ProcessKit

@@ -1,4 +1,4 @@
-import Encodings
+import Basics
 import Testing
 
 @Suite struct EncodingsTests {

@@ -1,6 +1,6 @@
 import Glibc
 import ProcessKit
-import StorageFiles
+import System
 import Testing
 
 @Suite struct FileCallsTests {

@@ -1,4 +1,4 @@
-import Encodings
+import Basics
 import FEEL
 package import FEELChecking
 import XMLReading

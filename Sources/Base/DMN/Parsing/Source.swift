@@ -1,4 +1,4 @@
-import Encodings
+import Basics
 import XMLReading
 
 /// One file while it is compiled: its XML, and what it declares.

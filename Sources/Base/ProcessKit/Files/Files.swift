@@ -1,5 +1,5 @@
 package import Glibc
-import StorageFiles
+import System
 
 /// File system helpers for tools and tests.
 package enum Files {

@@ -1,6 +1,6 @@
+import Basics
 import Glibc
 import JSON
-import Suggestions
 
 /// The saved contexts of a user (`docs/internals/security.md`).
 ///

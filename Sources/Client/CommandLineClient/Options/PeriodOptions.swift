@@ -1,5 +1,5 @@
+import Basics
 import CommandParsing
-import Encodings
 
 /// Chooses instances by when they ended.
 package struct PeriodOptions: ParsableArguments {

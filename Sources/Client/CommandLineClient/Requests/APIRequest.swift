@@ -1,4 +1,4 @@
-import Encodings
+import Basics
 package import JSON
 
 /// One request to the public REST API, without the server's address, so that it can be tested without a network.

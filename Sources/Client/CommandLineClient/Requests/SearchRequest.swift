@@ -1,4 +1,4 @@
-import Encodings
+import Basics
 package import JSON
 import ProcessKit
 

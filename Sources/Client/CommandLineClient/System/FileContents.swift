@@ -1,5 +1,5 @@
 import Glibc
-import StorageFiles
+import System
 
 /// Reads whole files that a user names.
 package enum FileContents {

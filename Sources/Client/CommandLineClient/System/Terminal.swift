@@ -1,6 +1,6 @@
 import Glibc
-import StorageFiles
 import Synchronization
+import System
 
 /// The capabilities of the output terminal.
 package struct Terminal: Equatable, Sendable {

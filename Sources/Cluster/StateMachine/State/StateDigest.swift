@@ -1,4 +1,4 @@
-import Hashing
+import Basics
 package import Records
 
 /// A hash of all rows of a group's replicated tables, independent of write order and page layout. Replicas that applied

@@ -1,4 +1,4 @@
-import Encodings
+import Basics
 import JSON
 
 /// A chat service that takes messages at a secret URL. Texts may come from processes, so none is sent as markup.

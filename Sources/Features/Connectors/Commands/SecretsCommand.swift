@@ -1,6 +1,6 @@
+import Basics
 package import CommandLineClient
 package import CommandParsing
-import Encodings
 import JSON
 import ProcessKit
 

@@ -1,5 +1,5 @@
+import Basics
 package import CommandLineClient
-import Encodings
 package import JSON
 import ProcessKit
 import Synchronization

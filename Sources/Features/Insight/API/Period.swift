@@ -1,4 +1,4 @@
-import Encodings
+import Basics
 import HTTPAPI
 
 /// The query parameters `from` and `to`, in milliseconds since 1970. It includes the first, and excludes the second.

@@ -1,6 +1,6 @@
+import Basics
 import CommandLineClient
 package import CommandParsing
-import Encodings
 import JSON
 import ProcessKit
 

@@ -1,6 +1,6 @@
+import Basics
 import CommandLineClient
 import CommandParsing
-import Encodings
 import JSON
 import ProcessKit
 

@@ -2,7 +2,7 @@ import CommandLineClient
 import CommandParsing
 import Glibc
 import JSON
-import StorageFiles
+import System
 
 struct ObjectsCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(

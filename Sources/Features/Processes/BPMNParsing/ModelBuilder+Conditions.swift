@@ -1,5 +1,5 @@
 import BPMNModel
-import Encodings
+import Basics
 
 /// Conditional events and complex gateways.
 extension ModelBuilder {

@@ -1,5 +1,5 @@
 import BPMNModel
-import Encodings
+import Basics
 import FEEL
 import FEELChecking
 

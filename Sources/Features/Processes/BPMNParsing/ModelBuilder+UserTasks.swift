@@ -1,5 +1,5 @@
 import BPMNModel
-import Encodings
+import Basics
 
 extension ExtensionRule {
     static let assignment = ExtensionRule(

@@ -1,5 +1,5 @@
+import Basics
 import CommandLineClient
-import Encodings
 import JSON
 
 /// The work of `thalweg work`: one command for each job.

@@ -1,7 +1,7 @@
+import Basics
 import BuiltInJobs
 import CommandLineClient
 import CommandParsing
-import Encodings
 import JSON
 import JobKit
 import ProcessKit

@@ -1,6 +1,6 @@
+import Basics
 import ClusterCertificates
 import CommandLineClient
-import Encodings
 
 /// A file of variables for a systemd unit. Comments and other variables survive a change.
 struct EnvironmentFile: Equatable {

@@ -1,4 +1,4 @@
-import Hashing
+import Basics
 import JSON
 
 /// Values in PostgreSQL's text format.

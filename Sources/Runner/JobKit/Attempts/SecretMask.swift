@@ -1,5 +1,5 @@
+import Basics
 import Foundation
-import Hashing
 package import JSON
 
 /// Puts `***` in place of secrets. It guards against accidents: a job that wants to show a secret can disguise it.

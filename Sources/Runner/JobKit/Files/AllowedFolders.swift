@@ -1,5 +1,5 @@
 package import Glibc
-import StorageFiles
+import System
 
 /// An open file or folder, closed with its object.
 package final class Descriptor: Sendable {

@@ -1,5 +1,5 @@
+import Basics
 import CJobs
-import Encodings
 
 /// Checks one XML document against an XSD as it streams by, with libxml2. The library gets the schema's files from the
 /// job, so they stay within the allowed folders, and nothing is fetched from the network.

@@ -1,4 +1,4 @@
-import Encodings
+import Basics
 
 /// Follows the text of an HTML template far enough to tell how a value has to be escaped.
 struct MarkupContext {

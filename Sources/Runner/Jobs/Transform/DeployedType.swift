@@ -1,5 +1,5 @@
+import Basics
 import CommandLineClient
-import Encodings
 import JSON
 import JSONSchema
 import JobKit

@@ -1,4 +1,4 @@
-import Encodings
+import Basics
 import Foundation
 
 /// The value of a header as it was sent. It is decoded here, because GMime 3.2.13 stops at the first encoded word that

@@ -1,4 +1,4 @@
-import Encodings
+import Basics
 import JobKit
 
 /// Finds the keys of a lookup that differ from a wanted one only in blanks at their ends, in case, or in the zeros of a

@@ -1,4 +1,4 @@
-import Encodings
+import Basics
 
 extension Shape {
     /// The query of a route that replaces something within a tenant, if the caller has seen its last change.

@@ -1,4 +1,4 @@
-import Encodings
+import Basics
 
 /// The parts of a `multipart/form-data` body (RFC 7578 over RFC 2046). The caller limits the size of the body. This
 /// type limits the number of parts and the size of their headers.

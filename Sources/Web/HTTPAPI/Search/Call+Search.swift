@@ -1,4 +1,4 @@
-import Encodings
+import Basics
 package import Gateway
 package import JSON
 package import StateMachine

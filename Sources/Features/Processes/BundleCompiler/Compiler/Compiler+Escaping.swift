@@ -1,5 +1,5 @@
 import BPMNParsing
-import Encodings
+import Basics
 import JobSchema
 
 /// Finds the templates among a job's arguments whose values need escaping.

@@ -1,5 +1,5 @@
 import BPMNParsing
-import Encodings
+import Basics
 import FEEL
 import FEELChecking
 import JSON

@@ -1,4 +1,4 @@
-import Encodings
+import Basics
 
 /// Keeps the values of a template from being read as part of the text around them. All of it compiles to FEEL, so
 /// runners of every release get arguments that they know.

@@ -1,4 +1,4 @@
-import Encodings
+import Basics
 
 /// `IF condition THEN MIGRATE TO "process"`. The target may name a version, as in `"process:3"`.
 struct MigrationRule: Hashable, Sendable {
