@@ -5,7 +5,8 @@ package struct ArgumentHelp: Sendable, ExpressibleByStringInterpolation {
     let abstract: String
     let valueName: String?
     private(set) var visibility = Visibility.shown
-    private(set) var annotation: (any Sendable)?
+    private(set) var annotations: [any Sendable] = []
+    private(set) var range: ClosedRange<Int>?
 
     package init(_ abstract: String, valueName: String? = nil) {
         self.abstract = abstract
@@ -22,7 +23,14 @@ package struct ArgumentHelp: Sendable, ExpressibleByStringInterpolation {
     /// The same help, with a value that the program reads back from ``OptionSummary``. The parser ignores it.
     package func annotated(_ annotation: any Sendable) -> ArgumentHelp {
         var help = self
-        help.annotation = annotation
+        help.annotations.append(annotation)
+        return help
+    }
+
+    /// The same help, for an option of type `Int` that refuses other values. The text does not change.
+    package func within(_ range: ClosedRange<Int>?) -> ArgumentHelp {
+        var help = self
+        help.range = range
         return help
     }
 

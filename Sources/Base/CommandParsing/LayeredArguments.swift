@@ -2,6 +2,7 @@
 package typealias OptionWords = [String: [String]]
 
 /// Arguments whose options may also come from elsewhere, so that the command line cannot be validated by itself.
+/// They decide themselves when to call ``ParsableArguments/checkRanges(where:)``.
 package protocol LayeredArguments: ParsableArguments {
     /// Called instead of `validate()`, with what the command line has. Use ``ParsableArguments/filled(with:)``.
     static func completing(_ given: OptionWords) throws -> Self
@@ -12,12 +13,13 @@ package struct OptionSummary: Sendable {
     /// As in ``OptionWords``.
     package let name: String
     package let abstract: String
+    package let valueName: String
     package let isFlag: Bool
     package let isRepeating: Bool
     package let defaultText: String?
     package let completion: CompletionKind?
     /// See ``ArgumentHelp/annotated(_:)``.
-    package let annotation: (any Sendable)?
+    package let annotations: [any Sendable]
 }
 
 extension Parameter {
@@ -33,11 +35,12 @@ extension ParsableArguments {
                 OptionSummary(
                     name: name,
                     abstract: parameter.abstract,
+                    valueName: parameter.valueName,
                     isFlag: parameter.kind == .flag,
                     isRepeating: parameter.declaration.isRepeating,
                     defaultText: parameter.declaration.defaultText,
                     completion: parameter.completion,
-                    annotation: parameter.declaration.help.annotation
+                    annotations: parameter.declaration.help.annotations
                 )
             }
         }

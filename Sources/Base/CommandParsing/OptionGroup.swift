@@ -1,7 +1,7 @@
 /// Includes the arguments, options and flags of another type. With a title, they get a section of their own in help.
 @propertyWrapper
 package struct OptionGroup<Value: ParsableArguments>: GroupProperty {
-    let title: String?
+    private let title: String?
     private var cell = Cell(Value())
 
     package var wrappedValue: Value {
@@ -11,17 +11,16 @@ package struct OptionGroup<Value: ParsableArguments>: GroupProperty {
 
     package init(title: String? = nil) { self.title = title }
 
-    var members: any ParsableArguments { wrappedValue }
+    var sections: [(title: String?, members: any ParsableArguments)] { [(title, wrappedValue)] }
 
     func validate() throws { try cell.value?.validateWithGroups() }
 }
 
 extension OptionGroup: @unchecked Sendable where Value: Sendable {}
 
-/// An ``OptionGroup`` of any type.
+/// An ``OptionGroup`` of any type, or ``OptionSections``.
 protocol GroupProperty {
-    var title: String? { get }
-    var members: any ParsableArguments { get }
+    var sections: [(title: String?, members: any ParsableArguments)] { get }
 
     func validate() throws
 }
@@ -29,6 +28,7 @@ protocol GroupProperty {
 extension ParsableArguments {
     mutating func validateWithGroups() throws {
         for property in Mirror(reflecting: self).children { try (property.value as? any GroupProperty)?.validate() }
+        if !(self is any LayeredArguments) { try checkRanges() }
         try validate()
     }
 }

@@ -42,7 +42,7 @@ package struct Parameter {
         Mirror(reflecting: values).children.flatMap { label, property -> [Parameter] in
             guard let declaration = (property as? any DeclaredProperty)?.declaration else {
                 guard let group = property as? any GroupProperty else { return [] }
-                return all(of: group.members, section: group.title ?? section)
+                return group.sections.flatMap { all(of: $0.members, section: $0.title ?? section) }
             }
             // A wrapper is stored under its property's name, after an underscore.
             let name = String(label?.dropFirst() ?? "")

@@ -9,8 +9,6 @@ package struct RecordedOptions: Sendable {
     /// only the variables are recorded.
     package static let bucketSetting = "--bucket-setting"
 
-    /// Options that the restored data decides, or that concern one process only.
-    private static let unrecorded: Set = ["--data", "--groups", "--stop-at-end-of-input", bucketSetting]
     /// The variables of S3 stores. No other is recorded, or taken from a backup.
     private static let storeVariables = ["AWS_", "THALWEG_BACKUP_", "THALWEG_LAKE_", "THALWEG_OBJECTS_"].flatMap {
         use in
@@ -28,8 +26,7 @@ package struct RecordedOptions: Sendable {
     /// - Parameters:
     ///   - arguments: those after `serve`.
     ///   - folder: the working directory, for relative paths.
-    ///   - pathOptions: the options that name files or folders.
-    package init(arguments: [String], folder: String, pathOptions: Set<String>, environment: [String: String] = [:]) {
+    package init(arguments: [String], folder: String, roles: OptionRoles, environment: [String: String] = [:]) {
         var given: [[String]] = []
         for word in arguments {
             if word.hasPrefix("--") {
@@ -40,12 +37,12 @@ package struct RecordedOptions: Sendable {
                 given[given.count - 1].append(word)
             }
         }
-        for option in given where !Self.unrecorded.contains(option[0]) {
+        for option in given where !roles.unrecorded.names(option[0]) && option[0] != Self.bucketSetting {
             let (name, values) = (option[0], option.dropFirst())
             if values.contains(where: Self.mayHoldSecret) {
                 withheld.append(name)
             } else {
-                let isPath = pathOptions.contains(name)
+                let isPath = roles.paths.names(name)
                 options.append([name] + values.map { isPath && Self.isRelative($0) ? "\(folder)/\($0)" : $0 })
             }
         }

@@ -14,30 +14,26 @@ package struct RestoredOptions: Sendable {
         }
     }
 
-    private static let clusterOptions: Set = ["--election-priority", "--require-cluster", "--site"]
     private static let loopback: Set = ["127.0.0.1", "::1", "localhost"]
     private static let wildcards: Set = ["0.0.0.0", "::"]
 
     private let recorded: RecordedOptions
     private let data: String
     private let founder: Founder?
-    private let pathOptions: Set<String>
+    private let roles: OptionRoles
     /// Each is a name, followed by its values.
     private var options: [[String]] = []
     /// Whether this machine has `backupFolder`, so that nobody needs to supply it.
     package var hasBackupFolder = false
 
-    /// - Parameters:
-    ///   - founder: nil for a single server.
-    ///   - pathOptions: the options that name files or folders.
-    package init(_ recorded: RecordedOptions, data: String, founder: Founder?, pathOptions: Set<String>) {
+    /// - Parameter founder: nil for a single server.
+    package init(_ recorded: RecordedOptions, data: String, founder: Founder?, roles: OptionRoles) {
         self.recorded = recorded
         self.data = data
         self.founder = founder
-        self.pathOptions = pathOptions
-        options = recorded.options.filter { founder != nil || !Self.clusterOptions.contains($0[0]) }
-        // It names the original's machine.
-        options.removeAll { $0[0] == "--advertise-url" }
+        self.roles = roles
+        options = recorded.options.filter { founder != nil || !roles.restoredInClusterOnly.names($0[0]) }
+        options.removeAll { roles.notRestored.names($0[0]) }
         guard let founder else { return }
         if !Self.loopback.union(Self.wildcards).contains(host) { replace("--host", with: founder.host) }
         // A node's own certificate is from the old cluster's authority.
@@ -52,7 +48,7 @@ package struct RestoredOptions: Sendable {
     /// Gives a copy other ports than its original's, so that both can run on one machine.
     package mutating func leavePorts(isFree: (Int) -> Bool) {
         if value("--port") == nil { options.append(["--port", port]) }
-        let ports = ["--port", "--grpc-port", "--ftps-port"].compactMap { name in
+        let ports = roles.ports.map { "--\($0)" }.compactMap { name in
             value(name).flatMap { UInt16($0) }.map { (name: name, number: Int($0)) }
         }
         var taken = Set(ports.map(\.number))
@@ -110,7 +106,7 @@ package struct RestoredOptions: Sendable {
             let (text, values) = (option.joined(separator: " "), option.dropFirst())
             let isNew = founder.map { founder in values.contains { $0.hasPrefix(founder.certificates + "/") } } ?? false
             let isPresent = isNew || hasBackupFolder && option[0] == "--backup-dir"
-            if pathOptions.contains(option[0]), !values.allSatisfy(RecordedOptions.isURL), !isPresent {
+            if roles.paths.names(option[0]), !values.allSatisfy(RecordedOptions.isURL), !isPresent {
                 // Release 0.2.0 recorded some paths as they were given.
                 let hint = values.contains(where: RecordedOptions.isRelative) ? "; make this path absolute" : ""
                 items.append("\(text): not part of the backup\(hint)")

@@ -1,4 +1,5 @@
 package import CommandLineClient
+package import CommandParsing
 package import HTTPAPI
 package import Node
 
@@ -7,6 +8,9 @@ package import Node
 package protocol Feature: NodeFeature {
     /// Top-level commands of `thalweg`.
     var commands: Subcommands { get }
+
+    /// Its options of `serve`. Its node service finds them by their type in `NodeConfiguration.options`.
+    var options: [OptionSection] { get }
 
     /// Operations of the HTTP API.
     var routes: [Route] { get }
@@ -17,6 +21,7 @@ package protocol Feature: NodeFeature {
 
 extension Feature {
     package var commands: Subcommands { [:] }
+    package var options: [OptionSection] { [] }
     package var routes: [Route] { [] }
     package var viewRules: [ViewRule] { [] }
 }

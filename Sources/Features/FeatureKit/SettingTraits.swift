@@ -73,9 +73,13 @@ package struct SettingTraits: Sendable {
 
 extension ArgumentHelp {
     /// The help of an option that `thalweg settings` can set. Never use it for keys, or for access to a machine.
-    package static func setting(_ abstract: String, valueName: String? = nil, _ traits: SettingTraits = .plain)
-        -> ArgumentHelp
-    {
-        ArgumentHelp(abstract, valueName: valueName).annotated(traits)
+    package static func setting(
+        _ abstract: String,
+        valueName: String? = nil,
+        _ setting: SettingTraits = .plain,
+        within range: ClosedRange<Int>? = nil,
+        traits: [OptionTrait] = []
+    ) -> ArgumentHelp {
+        self.local(abstract, valueName: valueName, within: range, traits: traits).annotated(setting)
     }
 }

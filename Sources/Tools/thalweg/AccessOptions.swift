@@ -1,5 +1,6 @@
 import ClusterCertificates
 import CommandParsing
+import FeatureKit
 import FleetFeature
 import Glibc
 import HTTPAPI
@@ -14,60 +15,94 @@ struct AccessOptions: ParsableArguments {
     )
     var tlsCert: String?
 
-    @Option(help: ArgumentHelp("The key of that certificate (PEM).", valueName: "file"), completion: .file())
+    @Option(
+        help: .local("The key of that certificate (PEM).", valueName: "file", traits: [.notInherited]),
+        completion: .file()
+    )
     var tlsKey: String?
 
     @Option(
-        help: ArgumentHelp("Accept only clients with a certificate from these CAs.", valueName: "file"),
+        help: .local(
+            "Accept only clients with a certificate from these CAs.",
+            valueName: "file",
+            traits: [.compared(.presence)]
+        ),
         completion: .file()
     )
     var tlsClientCa: String?
 
     @Option(
-        help: ArgumentHelp(
+        help: .local(
             "A name that clients use for this server; repeatable. IP addresses, localhost, the machine's name and the "
                 + "names in the certificate are always accepted.",
-            valueName: "name"
+            valueName: "name",
+            traits: [.inherited, .compared(.wordsInSite)]
         )
     )
     var allowHost: [String] = []
 
     @Option(
-        help: ArgumentHelp(
+        help: .local(
             "The URL at which clients reach this node, for those that learn it from another node. Default: --host and "
                 + "--port, or the host of its cluster address if it listens on all.",
-            valueName: "url"
+            valueName: "url",
+            traits: [.notInherited, .notRestored]
         )
     )
     var advertiseUrl: String?
 
     @Option(
-        help: ArgumentHelp(
+        help: .local(
             "The maximum number of client connections; beyond it, the longest idle one is closed. Default: 16384, or "
                 + "three quarters of the limit on open files if that is less.",
-            valueName: "count"
+            valueName: "count",
+            traits: [.notInherited]
         )
     )
     var maxConnections: Int?
 
-    @Option(help: ArgumentHelp("The same limit for each client address. Raise it behind a proxy.", valueName: "count"))
+    @Option(
+        help: .local(
+            "The same limit for each client address. Raise it behind a proxy.",
+            valueName: "count",
+            traits: [.inherited]
+        )
+    )
     var maxConnectionsPerAddress = HTTPAPIConfiguration.Limits().connectionsPerAddress
 
-    @Option(help: ArgumentHelp("The limit on requests per second from one address to this node.", valueName: "count"))
+    @Option(
+        help: .local(
+            "The limit on requests per second from one address to this node.",
+            valueName: "count",
+            traits: [.inherited]
+        )
+    )
     var addressRateLimit: Int64?
 
-    @Option(help: ArgumentHelp("Also serve everything below this path, like /flow, for a proxy.", valueName: "path"))
+    @Option(
+        help: .local(
+            "Also serve everything below this path, like /flow, for a proxy.",
+            valueName: "path",
+            traits: [.inherited, .compared(.words)]
+        )
+    )
     var basePath: String?
 
     @Option(
-        help: ArgumentHelp(
+        help: .local(
             "The address or network of a reverse proxy whose X-Forwarded-For names the client; repeatable.",
-            valueName: "network"
+            valueName: "network",
+            traits: [.inherited, .compared(.wordsInSite)]
         )
     )
     var trustedProxy: [String] = []
 
-    @Flag(help: "Serve other machines without TLS or --auth, and other users and proxies without --auth.")
+    @Flag(
+        help: .local(
+            "Serve other machines without TLS or --auth, and other users and proxies without --auth.",
+            traits: [.notInherited]
+        )
+    )
     var insecure = false
 
     private static let fewestConnections = 4

@@ -11,7 +11,11 @@ struct BackupOptions: ParsableArguments {
         help: .setting(
             "An existing folder on another disk, or s3://BUCKET/PREFIX. Turns backups on.",
             valueName: "folder",
-            .existingFolder
+            .existingFolder,
+            traits: [
+                .leadsFamily, .store(variables: "THALWEG_BACKUP_"), .compared(.presenceInSite), .droppedInTrial,
+                .namesService,
+            ]
         ),
         completion: .directory
     )
@@ -21,7 +25,8 @@ struct BackupOptions: ParsableArguments {
         help: .setting(
             "The bucket's credentials and address, in place of the THALWEG_BACKUP_* variables.",
             valueName: "file",
-            .secretFile(of: "backup-")
+            .secretFile(of: "backup-"),
+            traits: [.namesService]
         ),
         completion: .file()
     )
@@ -39,7 +44,8 @@ struct BackupOptions: ParsableArguments {
         help: .setting(
             "How far back a restore must be able to go. Default: 7d.",
             valueName: "duration",
-            .retention(with: "backup-dir").deleting("backups")
+            .retention(with: "backup-dir").deleting("backups"),
+            traits: [.notInherited]
         )
     )
     var backupRetention: String?
@@ -48,9 +54,10 @@ struct BackupOptions: ParsableArguments {
     var backupRate: Int?
 
     @Option(
-        help: ArgumentHelp(
+        help: .local(
             "Encrypt backups with the first key in this file; the others only decrypt.",
-            valueName: "file"
+            valueName: "file",
+            traits: [.notInherited, .keptInTrial]
         ),
         completion: .file()
     )
@@ -65,7 +72,11 @@ struct BackupOptions: ParsableArguments {
     var backupVerifyEvery: String?
 
     @Option(
-        help: ArgumentHelp("Where trial restores go. Default: the data folder.", valueName: "folder"),
+        help: .local(
+            "Where trial restores go. Default: the data folder.",
+            valueName: "folder",
+            traits: [.notInherited]
+        ),
         completion: .directory
     )
     var backupVerifyDir: String?
@@ -97,7 +108,7 @@ struct BackupOptions: ParsableArguments {
             bytesPerSecond: rate << 20
         )
         settings.credentials = credentials
-        settings.pathOptions = { ServeCommand.pathOptions }
+        settings.optionRoles = { ServeCommand.declared.roles }
         if backupEvery != "never" { settings.interval = try Self.duration(backupEvery ?? "1d", "--backup-every") }
         if backupLogEvery != "never" {
             settings.logInterval = try Self.duration(backupLogEvery ?? "10s", "--backup-log-every")

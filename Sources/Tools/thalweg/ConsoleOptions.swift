@@ -7,16 +7,19 @@ import HTTPAPI
 struct ConsoleOptions: ParsableArguments {
     private static let colours = ClusterColour.allCases.map(\.rawValue).joined(separator: ", ")
 
-    @Option(help: .setting("The cluster's name in the console, like 'Production'.", valueName: "name"))
+    @Option(
+        help: .setting("The cluster's name in the console, like 'Production'.", valueName: "name", traits: [.inherited])
+    )
     var consoleName: String?
 
-    @Option(help: .setting("Its colour there: \(Self.colours).", valueName: "colour"))
+    @Option(help: .setting("Its colour there: \(Self.colours).", valueName: "colour", traits: [.inherited]))
     var consoleColour: String?
 
     @Option(
-        help: ArgumentHelp(
+        help: .local(
             "The console URL of another node; repeatable. Browsers fail over to it if this node is lost.",
-            valueName: "url"
+            valueName: "url",
+            traits: [.inherited]
         )
     )
     var consoleUrl: [String] = []

@@ -1,21 +1,38 @@
 import CommandLineClient
 import CommandParsing
 import FTPS
+import FeatureKit
 import Glibc
 import HTTPAPI
 import Node
 
 struct FTPSOptions: ParsableArguments {
-    @Option(help: ArgumentHelp("Serve the objects by FTPS on this port. Needs --tls-cert.", valueName: "port"))
+    @Option(
+        help: .local(
+            "Serve the objects by FTPS on this port. Needs --tls-cert.",
+            valueName: "port",
+            within: 1...65_535,
+            traits: [.leadsFamily, .port, .compared(.presence)]
+        )
+    )
     var ftpsPort: Int?
 
     @Option(help: ArgumentHelp("The ports for FTPS data connections.", valueName: "first-last"))
     var ftpsPassivePorts = "30000-30099"
 
-    @Option(help: ArgumentHelp("The IPv4 address at which clients reach this node through NAT.", valueName: "address"))
+    // Each machine has its own, and FTPS works without it unless there is NAT.
+    @Option(
+        help: .local(
+            "The IPv4 address at which clients reach this node through NAT.",
+            valueName: "address",
+            traits: [.outsideFamily]
+        )
+    )
     var ftpsPublicAddress: String?
 
-    @Option(help: ArgumentHelp("Close FTPS connections that are idle for this long.", valueName: "seconds"))
+    @Option(
+        help: .local("Close FTPS connections that are idle for this long.", valueName: "seconds", within: 1...86_400)
+    )
     var ftpsIdleTimeout = 300
 
     @Flag(
@@ -24,8 +41,6 @@ struct FTPSOptions: ParsableArguments {
     var ftpsAllowMissingCloseNotify = false
 
     func validate() throws {
-        try Self.require("--ftps-port", ftpsPort ?? 1, in: 1...65_535)
-        try Self.require("--ftps-idle-timeout", ftpsIdleTimeout, in: 1...86_400)
         var address = in_addr()
         if let ftpsPublicAddress, inet_pton(AF_INET, ftpsPublicAddress, &address) != 1 {
             throw ValidationError("--ftps-public-address must be an IPv4 address, like 192.0.2.7.")

@@ -1,5 +1,6 @@
 import CommandLineClient
 import CommandParsing
+import FeatureKit
 import GRPCGateway
 import HTTPAPI
 import Node
@@ -8,22 +9,23 @@ import System
 /// The options of the gRPC gateway.
 struct GRPCOptions: ParsableArguments {
     @Option(
-        help: ArgumentHelp(
+        help: .local(
             "Serve the Zeebe gateway protocol on this port, usually 26500. 0 takes any free port.",
-            valueName: "port"
+            valueName: "port",
+            within: 0...65_535,
+            traits: [.leadsFamily, .port, .compared(.presence)]
         )
     )
     var grpcPort: Int?
 
     @Option(
-        help: ArgumentHelp("The most unfinished jobs that a stream gives a fast worker.", valueName: "count")
+        help: .local(
+            "The most unfinished jobs that a stream gives a fast worker.",
+            valueName: "count",
+            within: 1...1_000
+        )
     )
     var grpcStreamJobs = 100
-
-    func validate() throws {
-        try Self.require("--grpc-port", grpcPort ?? 0, in: 0...65_535)
-        try Self.require("--grpc-stream-jobs", grpcStreamJobs, in: 1...1_000)
-    }
 
     /// Call it before the node starts.
     func checkPort(beside api: HTTPAPIConfiguration) throws {

@@ -70,7 +70,12 @@ struct OwnRunnerOptions: ParsableArguments {
     )
     var runnerTrust: [String] = []
 
-    @Flag(help: "Serve Camunda's webhook connectors below /inbound, and with --runner its outbound connectors.")
+    @Flag(
+        help: .local(
+            "Serve Camunda's webhook connectors below /inbound, and with --runner its outbound connectors.",
+            traits: [.inherited, .compared(.words)]
+        )
+    )
     var camundaConnectors = false
 
     @Flag(help: "Have the runner take outbound connectors, without serving webhooks.")
@@ -86,10 +91,11 @@ struct OwnRunnerOptions: ParsableArguments {
     var runnerLease = RunnerSettings().lease
 
     @Option(
-        help: ArgumentHelp(
+        help: .local(
             "The key that secrets, connections and webhooks are encrypted with, the same on all nodes. "
                 + "Make one with: openssl rand -hex 32",
-            valueName: "file"
+            valueName: "file",
+            traits: [.notInherited]
         ),
         completion: .file()
     )

@@ -1,13 +1,22 @@
 import CommandParsing
+import FeatureKit
 import OutboundHTTP
 import System
 
 /// Whether the node's requests follow `HTTP_PROXY`, `HTTPS_PROXY` and `NO_PROXY`.
 struct ProxyOptions: ParsableArguments {
-    @Flag(inversion: .prefixedNo, help: "Follow HTTP_PROXY, HTTPS_PROXY and NO_PROXY. Default: yes.")
+    @Flag(
+        inversion: .prefixedNo,
+        help: .local("Follow HTTP_PROXY, HTTPS_PROXY and NO_PROXY. Default: yes.", traits: [.notInherited])
+    )
     var useProxy: Bool?
 
-    @Flag(help: "Let the proxy resolve the names of webhooks. It must then refuse private addresses itself.")
+    @Flag(
+        help: .local(
+            "Let the proxy resolve the names of webhooks. It must then refuse private addresses itself.",
+            traits: [.inherited]
+        )
+    )
     var proxyChecksAddresses = false
 
     func apply(logger: Logger) {

@@ -21,13 +21,9 @@ import TracingFeature
 
 /// Checks the options' values, and turns them into the node's configuration.
 extension ServeCommand {
-    func checkRanges() throws {
+    func checkOwnValues() throws {
         _ = (try retentionDuration(), try clockAheadDuration(), try budget())
-        try Self.require("--port", port, in: 0...65_535)
-        try Self.require("--scan-interval", scanInterval, in: Self.scanBounds)
-        if let openBatches { try Self.require("--open-batches", openBatches, in: 1...64) }
-        if let groupThreads { try Self.require("--group-threads", groupThreads, in: Self.threadBounds) }
-        try Self.require("--move-rate", moveRate, in: 1...100_000)
+        try checkRanges()
     }
 
     func nodeConfiguration(_ logger: Logger) throws -> NodeConfiguration {
@@ -60,7 +56,7 @@ extension ServeCommand {
             try OwnRunnerOptions.keys(in: $0, data: data)
         }
         configuration.options[SettingsHost.self] = settingsHost()
-        configuration.historyBytes = try historyBytes()
+        configuration.historyBytes = historyMegabytes.map { UInt64($0) << 20 }
         configuration.hasTenants = login.multiTenancy
         configuration.groupThreads = groupThreads
         configuration.moveBytesPerSecond = moveRate << 20
@@ -85,12 +81,9 @@ extension ServeCommand {
         add(objects)
         add(engine)
         add(events)
-        add(jobLogs)
-        add(fleet)
-        add(lake)
-        add(drops)
+        for group in sections.members { add(group) }
+        add(Self.declared)
         add(TenantIsolation(isOn: login.multiTenancy))
-        add(webhooks)
         add(KeyFiles(secrets: runner.secretsKeyFile, backups: backups.backupKeyFile, clients: access.tlsCert))
         add(SecretsKeyFile(runner.secretsKeyFile))
         if let tracing = TraceSettings(ProcessInfo.processInfo.environment, logger: logger) {
@@ -100,11 +93,8 @@ extension ServeCommand {
         return options
     }
 
-    func historyBytes() throws -> UInt64? {
-        guard let historyMegabytes else { return nil }
-        try Self.require("--history-megabytes", historyMegabytes, in: 8...1 << 30)
-        return UInt64(historyMegabytes) << 20
-    }
+    /// The ranges of other options are checked only as the server starts.
+    func checkSettingRanges() throws { try checkRanges { $0.contains { $0 is SettingTraits } } }
 
     func budget() throws -> BudgetOptions {
         guard

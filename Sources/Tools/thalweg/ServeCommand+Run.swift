@@ -16,7 +16,7 @@ import TestMode
 /// The steps from the parsed options to a running server.
 extension ServeCommand {
     mutating func run() async throws {
-        try checkRanges()
+        try checkOwnValues()
         if settings?.awaitsCopy != true { try access.check(host: host, login: login) }
         guard let level = Logger.Level(rawValue: logLevel) else {
             throw ValidationError("The log level '\(logLevel)' is unknown. Use one like 'info' or 'warning'.")

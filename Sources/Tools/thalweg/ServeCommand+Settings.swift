@@ -76,7 +76,7 @@ extension ServeCommand: LayeredArguments {
     {
         do {
             let command = try filled(with: opened.words)
-            _ = (try command.retentionDuration(), try command.historyBytes(), try command.budget())
+            _ = (try command.retentionDuration(), try command.checkSettingRanges(), try command.budget())
             _ = try command.backups.settings(data: command.data, jobFolders: command.runner.settings.folderPaths)
             _ = try command.ldap.directory(hasLogin: command.login.auth)
             try command.growth.validate()
@@ -90,7 +90,7 @@ extension ServeCommand: LayeredArguments {
 
     /// Checks the values that depend on no other option, file or setting, before `cluster setup` remembers them.
     func checkValues() throws {
-        _ = (try retentionDuration(), try historyBytes())
+        _ = (try retentionDuration(), try checkSettingRanges())
         try growth.validate()
         guard Logger.Level(rawValue: logLevel) != nil else {
             throw ValidationError("--log-level takes a level like 'info' or 'warning', not '\(logLevel)'.")

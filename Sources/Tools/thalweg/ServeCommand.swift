@@ -4,14 +4,13 @@ import CommandParsing
 import DrillsFeature
 import EventsFeature
 import FeatureKit
-import FleetFeature
 import IdentityFeature
+import InstalledFeatures
 import LakeFeature
 import Node
 import ObjectsFeature
 import PluginsFeature
 import ProcessesFeature
-import RunnersFeature
 import SchedulesFeature
 import SettingsFeature
 import SubscriptionsFeature
@@ -35,15 +34,28 @@ struct ServeCommand: AsyncParsableCommand {
 
     @Option(
         name: .long,
-        help: ArgumentHelp("The folder to keep all data in.", valueName: "folder"),
+        help: .local("The folder to keep all data in.", valueName: "folder", traits: [.unrecorded]),
         completion: .directory
     )
     var data = "./thalweg-data"
 
-    @Option(name: .long, help: "The address to listen on. Any but loopback needs TLS and --auth, or --insecure.")
+    @Option(
+        name: .long,
+        help: .local(
+            "The address to listen on. Any but loopback needs TLS and --auth, or --insecure.",
+            traits: [.notInherited]
+        )
+    )
     var host = "127.0.0.1"
 
-    @Option(name: .long, help: "The port to listen on; 0 picks a free one and prints it.")
+    @Option(
+        name: .long,
+        help: .local(
+            "The port to listen on; 0 picks a free one and prints it.",
+            within: 0...65_535,
+            traits: [.inherited, .port]
+        )
+    )
     var port = 8080
 
     @Option(
@@ -51,7 +63,8 @@ struct ServeCommand: AsyncParsableCommand {
         help: .setting(
             "How long finished instances and the event history are kept, like 12h or 30d.",
             valueName: "duration",
-            .retention().deleting("finished instances and events")
+            .retention().deleting("finished instances and events"),
+            traits: [.notInherited]
         )
     )
     var historyRetention = "30d"
@@ -60,15 +73,20 @@ struct ServeCommand: AsyncParsableCommand {
         help: .setting(
             "Disk space for the finished instances and events of each group; the oldest go first. Default: no limit.",
             valueName: "number",
-            .agreedInSite.deleting("finished instances and events")
+            .agreedInSite.deleting("finished instances and events"),
+            within: 8...1 << 30,
+            traits: [.inherited]
         )
     )
     var historyMegabytes: Int?
 
-    @Option(name: .long, help: "What to log: trace, debug, info, notice, warning, error or critical.")
+    @Option(
+        name: .long,
+        help: .local("What to log: trace, debug, info, notice, warning, error or critical.", traits: [.notInherited])
+    )
     var logLevel = "notice"
 
-    @Option(help: "How to write the log.")
+    @Option(help: .local("How to write the log.", traits: [.notInherited]))
     var logFormat = LineLogHandler.Format.text
 
     @OptionGroup var alarms: AlarmOptions
@@ -81,51 +99,68 @@ struct ServeCommand: AsyncParsableCommand {
     @OptionGroup(title: "Access") var login: LoginOptions
 
     /// The parent process holds the other end of standard input, so this one exits with it, however that exits.
-    @Flag(name: .long, help: .hidden)
+    @Flag(name: .long, help: .hidden.with([.unrecorded]))
     var stopAtEndOfInput = false
 
     /// For a restart: checks the options and their files, changes nothing, and exits.
     @Flag(name: .long, help: .hidden)
     var checkStart = false
 
-    @Flag(name: .long, help: "Refuse a data folder that is not a cluster's, such as an empty one after a lost disk.")
+    @Flag(
+        name: .long,
+        help: .local(
+            "Refuse a data folder that is not a cluster's, such as an empty one after a lost disk.",
+            traits: [.notInherited, .restoredInClusterOnly]
+        )
+    )
     var requireCluster = false
 
-    @Flag(help: "Start without the cluster's settings and the remembered options, to repair them. Retentions stay.")
+    @Flag(
+        help: .local(
+            "Start without the cluster's settings and the remembered options, to repair them. Retentions stay.",
+            traits: [.notInherited]
+        )
+    )
     var ignoreSettings = false
 
     @Option(
-        help: ArgumentHelp(
+        help: .local(
             "How many Raft groups store process instances; applies only to the first start. Default: 1. See "
                 + "docs/guides/scaling.md for the limits of several groups.",
-            valueName: "number"
+            valueName: "number",
+            traits: [.unrecorded]
         )
     )
     var groups: Int?
 
     @Option(
-        help: ArgumentHelp(
+        help: .local(
             "The copy rate limit for moving replicas, in MiB per second. Repairs are not limited.",
-            valueName: "number"
+            valueName: "number",
+            within: 1...100_000,
+            traits: [.inherited]
         )
     )
     var moveRate = 16
 
     @Option(
-        help: ArgumentHelp(
+        help: .local(
             "How many threads the groups of instances share: \(Self.threadBounds.lowerBound) to "
                 + "\(Self.threadBounds.upperBound). Default: half the processors.",
-            valueName: "number"
+            valueName: "number",
+            within: Self.threadBounds,
+            traits: [.notInherited]
         )
     )
     var groupThreads: Int?
 
     @Option(
         name: .long,
-        help: ArgumentHelp(
+        help: .local(
             "Accept that the cluster's time is this far ahead of the clock, like 90s or 2h, after a clock error: see "
                 + "the log.",
-            valueName: "duration"
+            valueName: "duration",
+            traits: [.notInherited]
         )
     )
     var clockAhead: String?
@@ -141,7 +176,8 @@ struct ServeCommand: AsyncParsableCommand {
         help: .setting(
             "Steps that a process instance, with its child instances, may take before it is throttled: "
                 + "\(Self.bounds(BudgetOptions.bounds.burst)).",
-            valueName: "steps"
+            valueName: "steps",
+            traits: [.inherited]
         )
     )
     var instanceBurst = BudgetOptions.standard.burst
@@ -150,7 +186,8 @@ struct ServeCommand: AsyncParsableCommand {
         name: .long,
         help: .setting(
             "Steps per second for a throttled instance: \(Self.bounds(BudgetOptions.bounds.perSecond)).",
-            valueName: "steps"
+            valueName: "steps",
+            traits: [.inherited]
         )
     )
     var instanceRate = BudgetOptions.standard.perSecond
@@ -160,17 +197,20 @@ struct ServeCommand: AsyncParsableCommand {
         help: .setting(
             "Steps without waiting after which an instance is stopped with an incident: "
                 + "\(Self.bounds(BudgetOptions.bounds.total)), and at least --instance-burst.",
-            valueName: "steps"
+            valueName: "steps",
+            traits: [.inherited]
         )
     )
     var instanceBudget = BudgetOptions.standard.total
 
     @Option(
         name: .long,
-        help: ArgumentHelp(
+        help: .local(
             "Seconds between the starts of two scans for damaged files: \(Self.scanBounds.lowerBound) to "
                 + "\(Self.scanBounds.upperBound).",
-            valueName: "seconds"
+            valueName: "seconds",
+            within: Self.scanBounds,
+            traits: [.notInherited]
         )
     )
     var scanInterval = 60
@@ -186,51 +226,54 @@ struct ServeCommand: AsyncParsableCommand {
     var actAsNextRelease = false
 
     /// For measurements: batches that may be in flight to the other nodes at the same time.
-    @Option(name: .long, help: .hidden)
+    @Option(name: .long, help: .hidden.within(1...64))
     var openBatches: Int?
 
-    @Option(help: ArgumentHelp("The site of this cluster node, like 'north'.", valueName: "name"))
+    // A main site needs no name to have a standby site.
+    @Option(
+        help: .local(
+            "The site of this cluster node, like 'north'.",
+            valueName: "name",
+            traits: [.inherited, .compared(.presenceOnVoters), .restoredInClusterOnly]
+        )
+    )
     var site: String?
 
     @Option(
-        help: ArgumentHelp(
+        help: .local(
             "0 to 100; leadership transfers to voters with a higher priority. Default: 50.",
-            valueName: "number"
+            valueName: "number",
+            traits: [.inherited, .restoredInClusterOnly]
         )
     )
     var electionPriority: Int?
 
-    @OptionGroup(title: "Backups") var backups: BackupOptions
-
-    @OptionGroup(title: "Built-in jobs") var runner: OwnRunnerOptions
-
-    @OptionGroup(title: "Built-in jobs") var jobLogs: JobLogOptions
-
-    @OptionGroup(title: "Console") var console: ConsoleOptions
-
-    @OptionGroup(title: "Console") var fleet: FleetOptions
-
-    @OptionGroup(title: "Directory") var ldap: DirectoryOptions
-
-    @OptionGroup(title: "FTPS") var ftps: FTPSOptions
-
-    @OptionGroup(title: "Growth") var growth: GrowthOptions
-
-    @OptionGroup(title: "gRPC") var grpc: GRPCOptions
-
-    @OptionGroup(title: "Lake") var lake: LakeOptions
-
-    @OptionGroup(title: "Plug-ins") var plugins: PluginOptions
-
-    @OptionGroup(title: "Proxy") var proxy: ProxyOptions
-
-    @OptionGroup(title: "Schedules") var drops: DropFolderOptions
-
-    @OptionGroup(title: "Subscriptions") var webhooks: WebhookOptions
+    /// Those of this program's own parts, and those that features declare.
+    let sections = OptionSections(Self.ownSections + installedFeatures.flatMap(\.options))
 
     /// Where the options came from. The parser sets it through `completing`.
     var settings: StartSettings?
 
+    var backups: BackupOptions { sections[BackupOptions.self] }
+    var runner: OwnRunnerOptions { sections[OwnRunnerOptions.self] }
+    var console: ConsoleOptions { sections[ConsoleOptions.self] }
+    var ldap: DirectoryOptions { sections[DirectoryOptions.self] }
+    var ftps: FTPSOptions { sections[FTPSOptions.self] }
+    var growth: GrowthOptions { sections[GrowthOptions.self] }
+    var grpc: GRPCOptions { sections[GRPCOptions.self] }
+    var lake: LakeOptions { sections[LakeOptions.self] }
+    var plugins: PluginOptions { sections[PluginOptions.self] }
+    var proxy: ProxyOptions { sections[ProxyOptions.self] }
+    var drops: DropFolderOptions { sections[DropFolderOptions.self] }
+    var webhooks: WebhookOptions { sections[WebhookOptions.self] }
+
+    private static let ownSections = [
+        OptionSection("Backups", BackupOptions.self), OptionSection("Built-in jobs", OwnRunnerOptions.self),
+        OptionSection("Console", ConsoleOptions.self), OptionSection("FTPS", FTPSOptions.self),
+        OptionSection("gRPC", GRPCOptions.self), OptionSection("Proxy", ProxyOptions.self),
+    ]
+
+    static let declared = ServeOptions(optionSummaries)
     static let scanBounds = 1...86_400
     static let threadBounds = 1...256
 

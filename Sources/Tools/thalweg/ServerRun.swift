@@ -38,7 +38,7 @@ struct ServerRun {
         }
         if node.isSingle, !options.testMode { FirstStart.note(options.data, backups: configuration.backups) }
         // A full disk must not prevent the start.
-        try? node.folder.record(serveArguments: options.recordedArguments, pathOptions: ServeCommand.pathOptions)
+        try? node.folder.record(serveArguments: options.recordedArguments, roles: ServeCommand.declared.roles)
         return node
     }
 

@@ -47,7 +47,7 @@ if !Thalweg.isServing {
         version: ThalwegVersion.current,
         logger: logger,
         installation: { .installed },
-        pathOptions: { ServeCommand.pathOptions },
+        serveOptions: { ServeCommand.declared },
         checkServeArguments: { try ServeCommand.parse($0).checkValues() },
         nextRelease: { .nextRelease },
         importReport: { try UpgradeReport.ofImport($0) },

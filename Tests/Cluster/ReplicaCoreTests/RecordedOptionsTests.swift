@@ -2,7 +2,12 @@ import BackupCore
 import Testing
 
 struct RecordedOptionsTests {
-    private static let paths: Set = ["--tls-key", "--oidc-keys", "--lake"]
+    private static var roles: OptionRoles {
+        var roles = OptionRoles()
+        (roles.paths, roles.ports) = (["tls-key", "oidc-keys", "lake"], ["port", "grpc-port", "ftps-port"])
+        (roles.unrecorded, roles.restoredInClusterOnly) = (["data", "groups"], ["require-cluster", "site"])
+        return roles
+    }
 
     private static let founder = RestoredOptions.Founder(host: "10.0.0.9", certificates: "/certs")
 
@@ -10,11 +15,11 @@ struct RecordedOptionsTests {
         throws
         -> RestoredOptions
     {
-        let bytes = RecordedOptions(arguments: arguments, folder: "/srv", pathOptions: paths, environment: environment)
+        let bytes = RecordedOptions(arguments: arguments, folder: "/srv", roles: roles, environment: environment)
             .encoded()
         #expect(!String(decoding: bytes, as: UTF8.self).contains("hunter2"))
         let recorded = try RecordedOptions(decoding: bytes)
-        return RestoredOptions(recorded, data: "/new", founder: isCluster ? founder : nil, pathOptions: paths)
+        return RestoredOptions(recorded, data: "/new", founder: isCluster ? founder : nil, roles: roles)
     }
 
     private static func restored(_ arguments: [String], isCluster: Bool = true) throws -> (

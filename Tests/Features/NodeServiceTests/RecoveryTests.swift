@@ -1,3 +1,4 @@
+import BackupCore
 import Basics
 import ClusterCertificates
 import Foundation
@@ -161,7 +162,8 @@ import Testing
                     until: time,
                     into: "\(folder)/at\(place)",
                     as: nil,
-                    with: .installed
+                    with: .installed,
+                    optionRoles: OptionRoles()
                 ) { _ in }
             )
             if place == 0 { #expect(report["groups"].arrayValue?.count == 2) }
@@ -190,6 +192,8 @@ import Testing
             await node.administration.requestBackup()
             try await until("a backup") { await node.administration.backupStatus()?.backups.count == 1 }
         }
+        var roles = OptionRoles()
+        roles.paths = ["secrets-key-file"]
         func restore(_ name: String) throws -> JSONValue {
             try JSONParser.parse(
                 Restore.run(
@@ -198,7 +202,7 @@ import Testing
                     into: "\(folder)/\(name)",
                     as: nil,
                     with: .installed,
-                    pathOptions: ["--secrets-key-file"]
+                    optionRoles: roles
                 ) { _ in }
             )
         }

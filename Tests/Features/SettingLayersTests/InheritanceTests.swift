@@ -1,7 +1,42 @@
+import BackupCore
+import CommandParsing
+import FeatureKit
 import SettingsFeature
 import Testing
 
+/// Declared like those of `serve`.
+private struct Server: ParsableArguments {
+    @Option(help: .hidden.with([.inherited, .compared(.wordsInSite)])) var allowHost: String?
+    @Option(
+        help: .hidden.with([
+            .leadsFamily, .store(variables: "THALWEG_BACKUP_"), .compared(.presenceInSite), .droppedInTrial,
+            .namesService,
+        ])
+    ) var backupDir: String?
+    @Option(help: .hidden.with([.notInherited, .keptInTrial])) var backupKeyFile: String?
+    @Option(help: .hidden.with([.inherited, .compared(.words)])) var basePath: String?
+    @Option(help: .hidden.with([.leadsFamily, .port, .compared(.presence)])) var ftpsPort: String?
+    @Option(help: .hidden.with([.outsideFamily])) var ftpsPublicAddress: String?
+    @Option(help: .hidden.with([.leadsFamily, .port, .compared(.presence)])) var grpcPort: String?
+    @Option(help: .hidden.with([.notInherited])) var host: String?
+    @Option(help: .hidden.with([.leadsFamily, .familyNamesService])) var ldapUrl: String?
+    @Option(help: .hidden.with([.notInherited])) var logLevel: String?
+    @Option(help: .hidden.with([.leadsFamily, .familyNamesService])) var oidcIssuer: String?
+    @Option(help: .hidden.with([.urlOrFile])) var oidcKeys: String?
+    @Option(help: .hidden.with([.inherited, .port])) var port: String?
+    @Option(help: .hidden.with([.notInherited])) var secretsKeyFile: String?
+    @Option(help: .hidden.with([.inherited, .compared(.presenceOnVoters), .restoredInClusterOnly])) var site: String?
+    @Option(help: .hidden.with([.inherited, .compared(.wordsInSite)])) var trustedProxy: String?
+    @Option(help: .hidden.with([.inherited, .compared(.wordsInSite)])) var webhookAllowNetwork: String?
+    @Option(help: .hidden.with([.droppedInTrial])) var alarms: String?
+    @Option(help: .hidden.with([.unrecorded])) var data: String?
+    @Option(help: .hidden.with([.notInherited, .notRestored])) var advertiseUrl: String?
+    @Option(completion: .file()) var tlsCert: String?
+}
+
 struct InheritanceTests {
+    private let declared = ServeOptions(Server.optionSummaries)
+
     /// Reads options like `a=1 a=2 b=`, where `b` is withheld.
     private func words(_ text: String) -> [String: [String]] {
         let pairs = text.split(separator: " ").map { $0.split(separator: "=").map(String.init) }
@@ -27,17 +62,30 @@ struct InheritanceTests {
             ("tls-cert=/etc/node.pem secrets-key-file=/k/secrets.key", "", "", "tls-cert"),
         ]
         let wrong = cases.filter { peer, own, taken, missing in
-            let result = Inheritance(from: words(peer), own: words(own)) { $0 != 7 }
+            let result = Inheritance(from: words(peer), own: words(own), declared: declared) { $0 != 7 }
             return result.taken != words(taken) || result.missing.joined(separator: " ") != missing
         }
         #expect(wrong.map(\.peer) == [])
     }
 
+    @Test func `backups and restores learn the roles from the declarations`() {
+        let roles = declared.roles
+        let names = ["alarms", "backup-every", "backup-key-file", "ldap-url"]
+
+        #expect(names.filter(roles.isOriginals) == ["alarms", "backup-every"])
+        #expect(roles.ports == ["port", "grpc-port", "ftps-port"])
+        #expect(roles.paths == ["tls-cert"])
+        #expect(roles.unrecorded == ["data"])
+        #expect(roles.notRestored == ["advertise-url"])
+        #expect(roles.restoredInClusterOnly == ["site"])
+        #expect(declared.stores.map(\.variables) == ["THALWEG_BACKUP_"])
+    }
+
     @Test func `nodes differ if one cannot stand in for the other`() {
         func report(_ text: String) -> NodeReport {
-            let layers = OptionLayers([], commandLine: words(text))
+            let layers = OptionLayers(Server.optionSummaries, commandLine: words(text))
             var report = NodeReport(inForce: layers.values, layers: layers)
-            report.claimDuties(layers.values, isVoter: layers.site != "standby")
+            report.claimDuties(layers, isVoter: layers.site != "standby")
             return report
         }
         let cases: [(first: String, second: String, differences: String)] = [

@@ -1,4 +1,4 @@
-import BackupCore
+package import BackupCore
 package import FileStores
 
 /// Where and how often a node takes backups.
@@ -19,8 +19,7 @@ package struct BackupSettings: Sendable {
     package var verification: VerificationSettings?
     /// The arguments of `serve`, which each backup records without secrets.
     package var serveArguments: [String] = []
-    /// The options of `serve` that name files or folders.
-    package var pathOptions: @Sendable () -> Set<String> = { [] }
+    package var optionRoles: @Sendable () -> OptionRoles = { OptionRoles() }
 
     package init(directory: String, retention: Duration, bytesPerSecond: Int) {
         self.directory = directory
@@ -35,7 +34,7 @@ package struct BackupSettings: Sendable {
     var recordedOptions: RecordedOptions {
         let isNamed = serveArguments.contains { $0.hasPrefix("--backup-key-file") }
         let arguments = serveArguments + (isNamed ? [] : keyFile.arguments)
-        return RecordedOptions(ofThisProcess: arguments, pathOptions: pathOptions())
+        return RecordedOptions(ofThisProcess: arguments, roles: optionRoles())
     }
 
     /// Throws if the location is malformed, or lacks credentials. Does not touch it.

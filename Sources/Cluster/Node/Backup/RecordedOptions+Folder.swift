@@ -1,12 +1,12 @@
-import BackupCore
+package import BackupCore
 import Foundation
 import Gateway
 import JSON
 
 extension DataFolder {
     /// Keeps the options of this start, so that a recovery can print them.
-    package func record(serveArguments: [String], pathOptions: Set<String>) throws {
-        let bytes = RecordedOptions(ofThisProcess: serveArguments, pathOptions: pathOptions).encoded()
+    package func record(serveArguments: [String], roles: OptionRoles) throws {
+        let bytes = RecordedOptions(ofThisProcess: serveArguments, roles: roles).encoded()
         guard (try? Self.readFile("\(path)/\(RecordedOptions.fileName)", limit: bytes.count)) != bytes else { return }
         try Self.writeDurably(bytes, to: RecordedOptions.fileName, in: path)
     }
@@ -18,11 +18,11 @@ extension DataFolder {
 }
 
 extension RecordedOptions {
-    init(ofThisProcess arguments: [String], pathOptions: Set<String>) {
+    init(ofThisProcess arguments: [String], roles: OptionRoles) {
         self.init(
             arguments: arguments,
             folder: FileManager.default.currentDirectoryPath,
-            pathOptions: pathOptions,
+            roles: roles,
             environment: ProcessInfo.processInfo.environment
         )
     }
@@ -38,25 +38,25 @@ extension RecordedOptions {
         _ load: () throws -> RecordedOptions?,
         to data: String,
         as founder: ClusterSettings?,
-        pathOptions: Set<String>,
+        roles: OptionRoles,
         isTrial: Bool = false,
         noting report: inout JSONObject
     ) {
         let folder = (try? ClusterSettings.absolute(data)) ?? data
         let node = founder.map { RestoredOptions.Founder(host: $0.address.host, certificates: $0.certificates) }
         func adapted(_ options: RecordedOptions) -> RestoredOptions {
-            var restored = RestoredOptions(options, data: folder, founder: node, pathOptions: pathOptions)
+            var restored = RestoredOptions(options, data: folder, founder: node, roles: roles)
             restored.hasBackupFolder = restored.backupFolder.map { $0.hasPrefix("/") && access($0, F_OK) == 0 } ?? false
             if isTrial { restored.leavePorts { PortProbe.obstacle(host: "127.0.0.1", port: $0) == nil } }
             return restored
         }
-        var options = adapted(RecordedOptions(arguments: [], folder: folder, pathOptions: []))
+        var options = adapted(RecordedOptions(arguments: [], folder: folder, roles: roles))
         let all = "all options of 'thalweg serve', above all --auth and those of TLS"
         var toSupply = ["\(all): they were not recorded"]
         report.set("configuration", .null)
         do {
             if var recorded = try load() {
-                if isTrial { recorded.remove(where: RestorePoint.isOriginals) }
+                if isTrial { recorded.remove(where: roles.isOriginals) }
                 options = adapted(recorded)
                 try DataFolder.writeDurably(options.environmentFile, to: "thalweg.env", in: folder)
                 try DataFolder.writeDurably(recorded.encoded(), to: fileName, in: folder)

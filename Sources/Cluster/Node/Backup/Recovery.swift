@@ -1,4 +1,4 @@
-import BackupCore
+package import BackupCore
 import Basics
 import Foundation
 import JSON
@@ -23,8 +23,7 @@ package struct Recovery: Sendable {
     package var patience = Duration.seconds(10)
     /// The first node of the new cluster; nil for a single server.
     package var founder: ClusterSettings?
-    /// The options of `serve` that name files or folders.
-    package var pathOptions: Set<String> = []
+    package var optionRoles = OptionRoles()
     /// For a takeover, the nodes that stay members.
     var returning = ReturningNodes()
     private let survivor: NodeConfiguration
@@ -55,7 +54,7 @@ package struct Recovery: Sendable {
             var report = try await recover(parts.replicaAccess, target, confirm)
             await parts.stop()
             let options = { try RecordedOptions.load(folder: survivor.dataFolder) }
-            RecordedOptions.apply(options, to: data, as: founder, pathOptions: pathOptions, noting: &report)
+            RecordedOptions.apply(options, to: data, as: founder, roles: optionRoles, noting: &report)
             return JSONValue.object(report).serialized()
         } catch {
             await parts.stop()

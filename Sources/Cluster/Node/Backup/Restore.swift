@@ -1,4 +1,4 @@
-import BackupCore
+package import BackupCore
 import Basics
 import Foundation
 import JSON
@@ -90,7 +90,6 @@ package enum Restore {
     ///   - isTrial: whether the server stays held until an operator lifts that.
     ///   - until: milliseconds since 1970; nil for everything that was archived.
     ///   - founder: the first node of the new cluster; nil for a single server.
-    ///   - pathOptions: the options of `serve` that name files or folders.
     package static func run(
         from path: String,
         keys: [BackupKey] = [],
@@ -101,7 +100,7 @@ package enum Restore {
         into data: String,
         as founder: ClusterSettings?,
         with installation: Installation,
-        pathOptions: Set<String> = [],
+        optionRoles: OptionRoles,
         progress: @escaping Progress
     ) throws -> [UInt8] {
         let until = until.map { WallTime($0) }
@@ -143,7 +142,8 @@ package enum Restore {
         progress("reading the log of the lost period")
         let lost = LostPeriod(after: restored, effects)
         progress("saving")
-        try restored.announce(lostFrom: restored.time, knownUntil: lost.knownUntil, isTrial: isTrial, in: data)
+        let trial = isTrial ? optionRoles : nil
+        try restored.announce(lostFrom: restored.time, knownUntil: lost.knownUntil, trial: trial, in: data)
         report.set("hold", .string(try hold.save(in: data)))
         if !isTrial { try OriginalCluster.note(nodesOf: backup, in: data) }
         try target.finish(restored.groups, as: founder, noting: &report)
@@ -152,7 +152,7 @@ package enum Restore {
             backup.options,
             to: data,
             as: founder,
-            pathOptions: pathOptions,
+            roles: optionRoles,
             isTrial: isTrial,
             noting: &report
         )

@@ -218,8 +218,10 @@ struct RollForward {
 
     /// Lets the features record the restore in the state of group 0, which no other node has yet.
     ///
-    /// - Parameter knownUntil: how far the archived log shows that the old cluster ran.
-    func announce(lostFrom: WallTime, knownUntil: WallTime?, isTrial: Bool = false, in data: String) throws {
+    /// - Parameters:
+    ///   - knownUntil: how far the archived log shows that the old cluster ran.
+    ///   - trial: nil unless the copy is to exist beside its original.
+    func announce(lostFrom: WallTime, knownUntil: WallTime?, trial: OptionRoles? = nil, in data: String) throws {
         guard let state = groups.first?.state else { return }
         let point = RestorePoint(
             previousClusterID: backup.manifest.clusterID,
@@ -227,7 +229,7 @@ struct RollForward {
             lostUntil: max(NodeClock.wall, lostFrom, knownUntil ?? 0),
             ends: Dictionary(groups.map { ($0.group, $0.position) }) { first, _ in first },
             folder: data,
-            isTrial: isTrial
+            trial: trial
         )
         let digest = state.digest
         try state.begin()

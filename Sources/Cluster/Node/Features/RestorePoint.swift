@@ -1,3 +1,4 @@
+import BackupCore
 package import Basics
 package import StateMachine
 
@@ -11,11 +12,9 @@ package struct RestorePoint: Sendable {
     package let ends: [GroupID: StatePosition]
     /// The new data folder.
     package let folder: String
-    /// Whether the copy is to exist beside its original.
-    package let isTrial: Bool
+    /// Nil unless the copy is to exist beside its original.
+    let trial: OptionRoles?
 
-    /// Whether an option of `serve` leads to what only the original may write to, so that a trial goes without it.
-    package static func isOriginals(_ option: String) -> Bool {
-        ["backup", "lake", "alarms"].contains(option.prefix { $0 != "-" }) && option != "backup-key-file"
-    }
+    /// Whether the copy must go without an option of `serve`, which leads to what only the original may write to.
+    package func drops(option: String) -> Bool { self.trial?.isOriginals(option) == true }
 }

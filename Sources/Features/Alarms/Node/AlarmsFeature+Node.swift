@@ -29,7 +29,8 @@ package struct AlarmOptions: ParsableArguments, Sendable {
         help: .setting(
             "A JSON file that says where alarms are sent: see docs/guides/monitoring.md. Read again on SIGHUP.",
             valueName: "file",
-            .reloadedSecretFile(blank: "{}")
+            .reloadedSecretFile(blank: "{}"),
+            traits: [.droppedInTrial]
         ),
         completion: .file()
     )

@@ -3,6 +3,7 @@ import ClusterAdminFeature
 import ClusterCertificates
 import CommandLineClient
 import CommandParsing
+import FeatureKit
 import Foundation
 import Gateway
 import HTTPAPI
@@ -129,7 +130,7 @@ struct RestoreCommand: AsyncParsableCommand {
                     into: founder.data,
                     as: settings,
                     with: ServerProduct.current.installation(),
-                    pathOptions: ServerProduct.current.pathOptions(),
+                    optionRoles: ServerProduct.current.serveOptions().roles,
                     progress: output.progress
                 ),
                 authority: founder.newCa
@@ -191,7 +192,7 @@ struct RecoverCommand: AsyncParsableCommand {
             try Restore.checkPlace(of: founder.data, outside: nil)
             var recovery = Recovery(from: survivor, into: founder.data, progress: output.progress)
             recovery.patience = .seconds(wait)
-            recovery.pathOptions = ServerProduct.current.pathOptions()
+            recovery.optionRoles = ServerProduct.current.serveOptions().roles
             recovery.founder = try founder.settings()
             let result = try await recovery.run(logger: logger) { try output.confirmRecovery($0, answer: confirm) }
             try output.recovered(result, authority: founder.newCa)

@@ -1,3 +1,4 @@
+package import FeatureKit
 package import Node
 import StateMachine
 import Synchronization
@@ -11,8 +12,7 @@ package struct ServerProduct: Sendable {
     package let version: String
     package let logger: Logger
     package let installation: @Sendable () -> Installation
-    /// The options of `serve` that name files or folders.
-    package let pathOptions: @Sendable () -> Set<String>
+    package let serveOptions: @Sendable () -> ServeOptions
     /// Throws unless `serve` takes these arguments.
     package let checkServeArguments: @Sendable ([String]) throws -> Void
     /// For drills: what `--act-as-next-release` runs.
@@ -33,7 +33,7 @@ package struct ServerProduct: Sendable {
         version: String,
         logger: Logger,
         installation: @escaping @Sendable () -> Installation,
-        pathOptions: @escaping @Sendable () -> Set<String>,
+        serveOptions: @escaping @Sendable () -> ServeOptions,
         checkServeArguments: @escaping @Sendable ([String]) throws -> Void,
         nextRelease: @escaping @Sendable () -> Installation,
         importReport: @escaping @Sendable (String) throws -> UpgradeReport?,
@@ -43,7 +43,7 @@ package struct ServerProduct: Sendable {
             version: version,
             logger: logger,
             installation: installation,
-            pathOptions: pathOptions,
+            serveOptions: serveOptions,
             checkServeArguments: checkServeArguments,
             nextRelease: nextRelease,
             importReport: importReport,

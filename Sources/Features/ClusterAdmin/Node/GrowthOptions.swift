@@ -1,4 +1,4 @@
-import CommandParsing
+package import CommandParsing
 import FeatureKit
 package import Node
 import ReplicaCore
@@ -36,4 +36,8 @@ package struct GrowthOptions: ParsableArguments, Sendable {
     }
 
     package func apply(to node: NodeContext) throws { node.follow(try policy()) }
+}
+
+extension ClusterAdminFeature {
+    package var options: [OptionSection] { [OptionSection("Growth", GrowthOptions.self)] }
 }

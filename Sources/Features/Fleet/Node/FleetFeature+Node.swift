@@ -1,4 +1,5 @@
-import CommandParsing
+package import CommandParsing
+import FeatureKit
 import Foundation
 import Gateway
 package import Node
@@ -36,10 +37,11 @@ private struct FleetService: NodeService {
 /// Which other clusters the console of a server may reach.
 package struct FleetOptions: ParsableArguments, Sendable {
     @Option(
-        help: ArgumentHelp(
+        help: .local(
             "An address of another cluster that administrators may add to the fleet, like "
                 + "https://plant.example.com:8080 or https://plant.example.com:* for all ports; repeatable.",
-            valueName: "url"
+            valueName: "url",
+            traits: [.inherited]
         )
     )
     var fleetAllow: [String] = []
@@ -50,4 +52,8 @@ package struct FleetOptions: ParsableArguments, Sendable {
         guard let wrong = fleetAllow.first(where: { Origin.Pattern($0) == nil }) else { return }
         throw ValidationError("'\(wrong)' is not an address like https://thalweg.example.com:8080.")
     }
+}
+
+extension FleetFeature {
+    package var options: [OptionSection] { [OptionSection("Console", FleetOptions.self)] }
 }

@@ -1,16 +1,17 @@
 package import Authentication
 import CommandLineClient
-import CommandParsing
+package import CommandParsing
 import FeatureKit
 import Glibc
 
 /// Login with LDAP or Active Directory. All nodes of a cluster are given the same.
-package struct DirectoryOptions: ParsableArguments {
+package struct DirectoryOptions: ParsableArguments, Sendable {
     @Option(
         help: .setting(
             "Also log in the users of this directory, like ldaps://dc1.example.com; repeat it for fallbacks. "
                 + "ldap:// uses StartTLS.",
-            valueName: "url"
+            valueName: "url",
+            traits: [.leadsFamily, .familyNamesService]
         )
     )
     var ldapUrl: [String] = []
@@ -110,4 +111,8 @@ package struct DirectoryOptions: ParsableArguments {
         }
         return (ldapBindDn, try LoginOptions.line(in: ldapBindPasswordFile, "the directory's password"))
     }
+}
+
+extension IdentityFeature {
+    package var options: [OptionSection] { [OptionSection("Directory", DirectoryOptions.self)] }
 }

@@ -15,33 +15,58 @@ package struct LoginOptions: ParsableArguments {
     @Flag(
         help: .setting(
             "Require a login, check permissions and keep an audit log: see docs/guides/security.md.",
-            .agreed
+            .agreed,
+            traits: [.notInherited]
         )
     )
     package var auth = false
 
-    @Flag(help: .setting("Isolate tenants: users see only the tenants that they are members of.", .agreed))
+    @Flag(
+        help: .setting(
+            "Isolate tenants: users see only the tenants that they are members of.",
+            .agreed,
+            traits: [.inherited]
+        )
+    )
     package var multiTenancy = false
 
     @Flag(
         help: .setting(
             "Reject all requests while this node is partitioned from the majority and could miss a revocation.",
-            .agreedInSite
+            .agreedInSite,
+            traits: [.inherited]
         )
     )
     var authStrict = false
 
-    @Option(help: .setting("The limit on requests per second from one user to this node.", valueName: "count"))
+    @Option(
+        help: .setting(
+            "The limit on requests per second from one user to this node.",
+            valueName: "count",
+            traits: [.inherited]
+        )
+    )
     var userRateLimit: Int64?
 
-    @Option(help: .setting("Also accept tokens of this OpenID Connect issuer.", valueName: "url", .agreedInSite))
+    @Option(
+        help: .setting(
+            "Also accept tokens of this OpenID Connect issuer.",
+            valueName: "url",
+            .agreedInSite,
+            traits: [.leadsFamily, .familyNamesService]
+        )
+    )
     var oidcIssuer: String?
 
     @Option(help: .setting("The audience that those tokens must name.", valueName: "name", .agreedInSite))
     var oidcAudience: String?
 
     @Option(
-        help: .setting("The issuer's key set (JWKS). Default: found by OIDC discovery.", valueName: "url-or-file"),
+        help: .setting(
+            "The issuer's key set (JWKS). Default: found by OIDC discovery.",
+            valueName: "url-or-file",
+            traits: [.urlOrFile]
+        ),
         completion: .file()
     )
     var oidcKeys: String?

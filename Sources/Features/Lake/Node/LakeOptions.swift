@@ -1,5 +1,5 @@
 import Basics
-import CommandParsing
+package import CommandParsing
 import FeatureKit
 import FileStores
 import LakeTables
@@ -11,7 +11,10 @@ package struct LakeOptions: ParsableArguments, Sendable {
     @Option(
         help: .setting(
             "Keep Delta Lake tables of all that happens in this folder, or at s3://BUCKET/PREFIX.",
-            valueName: "folder"
+            valueName: "folder",
+            traits: [
+                .leadsFamily, .store(variables: "THALWEG_LAKE_"), .compared(.presence), .droppedInTrial, .namesService,
+            ]
         ),
         completion: .directory
     )
@@ -24,7 +27,8 @@ package struct LakeOptions: ParsableArguments, Sendable {
         help: .setting(
             "How long compacted files stay for queries that still read them: 1s to 30d. Default: 1h.",
             valueName: "duration",
-            .remembered(with: "lake")
+            .remembered(with: "lake"),
+            traits: [.notInherited]
         )
     )
     var lakeKeepReplaced: String?
@@ -105,6 +109,10 @@ package struct LakeOptions: ParsableArguments, Sendable {
             throw ValidationError("--lake: \(error).")
         }
     }
+}
+
+extension LakeFeature {
+    package var options: [OptionSection] { [OptionSection("Lake", LakeOptions.self)] }
 }
 
 struct LakeSettings: Sendable {

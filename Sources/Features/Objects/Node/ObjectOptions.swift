@@ -11,19 +11,27 @@ package struct ObjectOptions: ParsableArguments, Sendable {
         help: .setting(
             "How long a deleted large object stays on disk, for downloads and backups in progress.",
             valueName: "duration",
-            .remembered()
+            .remembered(),
+            traits: [.notInherited]
         )
     )
     var objectGrace = "15m"
 
-    @Option(help: ArgumentHelp("Keep large objects at s3://BUCKET/PREFIX, not on the nodes.", valueName: "location"))
+    @Option(
+        help: .local(
+            "Keep large objects at s3://BUCKET/PREFIX, not on the nodes.",
+            valueName: "location",
+            traits: [.inherited, .store(variables: "THALWEG_OBJECTS_"), .compared(.words)]
+        )
+    )
     var objectStore: String?
 
     @Option(
         help: .setting(
             "How long a deleted object stays in that store at least. Older backups extend it. Default: 7d.",
             valueName: "duration",
-            .retention(with: "object-store").deleting("the copies of deleted objects")
+            .retention(with: "object-store").deleting("the copies of deleted objects"),
+            traits: [.notInherited]
         )
     )
     var objectStoreKeep: String?

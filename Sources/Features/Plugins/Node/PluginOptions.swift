@@ -1,4 +1,4 @@
-import CommandParsing
+package import CommandParsing
 import Glibc
 package import HTTPAPI
 import PluginHost
@@ -53,4 +53,8 @@ package struct PluginOptions: ParsableArguments, Sendable {
     package func watcher(backend: Backend, logger: Logger) -> (any Service)? {
         self.plugins.map { PluginFolder(path: $0, backend: backend, logger: logger) }
     }
+}
+
+extension PluginsFeature {
+    package var options: [OptionSection] { [OptionSection("Plug-ins", PluginOptions.self)] }
 }

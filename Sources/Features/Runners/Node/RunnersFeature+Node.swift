@@ -1,4 +1,4 @@
-import CommandParsing
+package import CommandParsing
 import FeatureKit
 import Gateway
 package import Node
@@ -24,16 +24,16 @@ package struct JobLogOptions: ParsableArguments, Sendable {
         help: .setting(
             "Disk space for complete job logs on this node, compressed.",
             valueName: "number",
-            .remembered().deleting("job logs")
+            .remembered().deleting("job logs"),
+            within: 0...1 << 30,
+            traits: [.notInherited]
         )
     )
     var jobLogMegabytes = Self.defaultMegabytes
 
     package init() {}
+}
 
-    package func validate() throws {
-        guard (0...1 << 30).contains(jobLogMegabytes) else {
-            throw ValidationError("--job-log-megabytes must be between 0 and \(1 << 30).")
-        }
-    }
+extension RunnersFeature {
+    package var options: [OptionSection] { [OptionSection("Built-in jobs", JobLogOptions.self)] }
 }

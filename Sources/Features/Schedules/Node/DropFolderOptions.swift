@@ -1,4 +1,4 @@
-import CommandParsing
+package import CommandParsing
 import Foundation
 
 /// Where this node looks for files that trigger schedules.
@@ -20,4 +20,8 @@ package struct DropFolderOptions: ParsableArguments, Sendable {
         else { return nil }
         return URL(filePath: folder).absoluteURL.standardized.path
     }
+}
+
+extension SchedulesFeature {
+    package var options: [OptionSection] { [OptionSection("Schedules", DropFolderOptions.self)] }
 }

@@ -59,23 +59,24 @@ package struct NodeReport: Codable, Equatable, Sendable {
 
     /// Adds the options that a node needs to stand in for another, and that no setting keeps equal.
     ///
-    /// - Parameter values: those of the next start, so that a setting that waits for a restart is no difference.
-    package mutating func claimDuties(_ values: [String: LayeredValue], isVoter: Bool) {
-        func text(_ name: String) -> String? { values[name].map { Set($0.words).sorted().joined(separator: " ") } }
-        func presence(_ name: String) -> String? { values[name].map { _ in "it" } }
-        let here = "site \(site ?? "")"
-        for name in ["base-path", "camunda-connectors", "object-store"] { claim(text(name), as: name) }
-        // Each site may have its own names and networks.
-        for name in ["allow-host", "trusted-proxy", "webhook-allow-network"] {
-            claim(text(name), as: name, scope: here)
-            claim(presence(name), as: name)
+    /// - Parameter layers: those of the next start, so that a setting that waits for a restart is no difference.
+    package mutating func claimDuties(_ layers: OptionLayers, isVoter: Bool) {
+        let (values, here) = (layers.values, "site \(site ?? "")")
+        for comparison in OptionTrait.Comparison.allCases {
+            for name in layers.declared.names(.compared(comparison)) {
+                let words = values[name].map { Set($0.words).sorted().joined(separator: " ") }
+                let presence = words.map { _ in "it" }
+                switch comparison {
+                case .words: claim(words, as: name)
+                case .wordsInSite:
+                    claim(words, as: name, scope: here)
+                    claim(presence, as: name)
+                case .presence: claim(presence, as: name)
+                case .presenceInSite: claim(presence, as: name, scope: here)
+                case .presenceOnVoters: if isVoter { claim(presence, as: name) }
+                }
+            }
         }
-        for name in ["ftps-port", "grpc-port", "lake", "tls-client-ca", "webhook-ca-file"] {
-            claim(presence(name), as: name)
-        }
-        claim(presence("backup-dir"), as: "backup-dir", scope: here)
-        // A main site needs no name to have a standby site.
-        if isVoter { claim(presence("site"), as: "site") }
     }
 
     /// For each option in which the nodes must agree and do not, a text that says which node has what.

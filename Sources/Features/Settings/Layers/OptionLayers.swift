@@ -1,6 +1,6 @@
 import BackupCore
 package import CommandParsing
-import FeatureKit
+package import FeatureKit
 
 /// The value of an option on one node, and the layer that it comes from.
 package struct LayeredValue: Equatable, Sendable {
@@ -31,6 +31,7 @@ package struct LayeredValue: Equatable, Sendable {
 package struct OptionLayers: Sendable {
     /// The options that can be settings.
     package let declarations: [SettingDeclaration]
+    package let declared: ServeOptions
     package let optionNames: Set<String>
     private let flagNames: Set<String>
     package var commandLine: OptionWords
@@ -47,6 +48,7 @@ package struct OptionLayers: Sendable {
 
     package init(_ options: [OptionSummary], commandLine: OptionWords) {
         declarations = options.compactMap(SettingDeclaration.init)
+        declared = ServeOptions(options)
         optionNames = Set(options.map(\.name))
         flagNames = Set(options.filter(\.isFlag).map(\.name))
         self.commandLine = commandLine

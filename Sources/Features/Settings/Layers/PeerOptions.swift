@@ -1,13 +1,10 @@
+package import FeatureKit
 import Node
 
 /// What a new node learns of the node that admitted it, or that it was restored from (`docs/internals/security.md`).
 package struct PeerOptions: SettingsFile {
     package static let fileName = "peer.json"
     package static let remedy = "Delete it"
-    /// The options that name a place outside the data folder, and how their S3 variables begin.
-    package static let stores = [
-        "backup-dir": "THALWEG_BACKUP_", "lake": "THALWEG_LAKE_", "object-store": "THALWEG_OBJECTS_",
-    ]
 
     /// For messages, like `node 1`.
     package let origin: String
@@ -17,25 +14,22 @@ package struct PeerOptions: SettingsFile {
     package var sites: [String] = []
     /// Hosts that only its certificate names.
     package var otherHosts: [String] = []
-    /// The cluster's settings for `stores`.
+    /// The cluster's settings for `ServeOptions.stores`.
     private var locations: [StoredSettings.Entry]
     /// Whether a setting has the credentials for backups.
     package private(set) var hasBackupCredentials: Bool?
 
-    package init(origin: String, values: [String: [String]], settings: StoredSettings = StoredSettings()) {
+    /// Those of a data folder's last start; nil if it has not recorded them.
+    package init?(origin: String, folder: String, declared: ServeOptions) throws {
+        guard let values = try DataFolder.lastOptions(in: folder) else { return nil }
+        let entries = try StoredSettings.load(from: folder)?.entries ?? []
         self.origin = origin
         self.values = values
-        locations = settings.entries.filter { Self.stores[$0.name] != nil }
-        hasBackupCredentials = settings.entries.contains { $0.name == "backup-credentials-file" }
+        locations = entries.filter { entry in declared.stores.contains { $0.name == entry.name } }
+        hasBackupCredentials = entries.contains { $0.name == "backup-credentials-file" }
     }
 
-    /// Those of a data folder's last start; nil if it has not recorded them.
-    package init?(origin: String, folder: String) throws {
-        guard let values = try DataFolder.lastOptions(in: folder) else { return nil }
-        self.init(origin: origin, values: values, settings: try StoredSettings.load(from: folder) ?? StoredSettings())
-    }
-
-    /// The value that a node with these options of its own has for one of `stores`.
+    /// The value that a node with these options of its own has for one of `ServeOptions.stores`.
     package func location(_ name: String, for own: [String: [String]]) -> String? {
         let entry = locations.last { $0.name == name && ($0.site == nil || $0.site == own["site"]?.last) }
         return (entry?.values ?? own[name])?.last

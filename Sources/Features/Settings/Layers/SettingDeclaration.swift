@@ -9,7 +9,7 @@ package struct SettingDeclaration: Sendable {
 
     /// Nil for an option that stays local.
     package init?(_ option: OptionSummary) {
-        guard let traits = option.annotation as? SettingTraits else { return nil }
+        guard let traits = option.annotations.compactMap({ $0 as? SettingTraits }).first else { return nil }
         self.option = option
         self.traits = traits
         defaultValue = option.isFlag ? "false" : option.defaultText ?? Self.statedDefault(in: option.abstract)

@@ -53,7 +53,7 @@ final class LocalSettings: Sendable {
             problem ?? (unreadable.isEmpty ? nil : "It runs without \(unreadable), which it cannot decrypt. \(remedy)")
         // Whoever configures nodes by hand may want them to differ.
         if host.start.layers.remembered.isFromSetup {
-            report.claimDuties(layers.values, isVoter: node.isVoter)
+            report.claimDuties(layers, isVoter: node.isVoter)
         }
         report.claim(node.configuration.options[SecretBox.self]?.keyID, as: "secrets-key-file")
         if let backups = node.configuration.backups {

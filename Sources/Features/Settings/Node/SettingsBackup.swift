@@ -70,8 +70,8 @@ extension SettingsFeature {
     package func note(_ restore: RestorePoint, in clusterState: any GroupState) throws {
         var row = try SettingsRecord.current(in: clusterState)
         var settings = try StoredSettings(row)
-        let unwanted = settings.entries.filter { RestorePoint.isOriginals($0.name) }
-        guard restore.isTrial, !unwanted.isEmpty else { return }
+        let unwanted = settings.entries.filter { restore.drops(option: $0.name) }
+        guard !unwanted.isEmpty else { return }
         for entry in unwanted { settings.remove(entry.name, site: entry.site) }
         row.document = String(decoding: try settings.json(), as: UTF8.self)
         try clusterState.rows(SettingsRecord.self).put(row)

@@ -95,7 +95,7 @@ final class SettingsKeeper: Sendable {
     {
         guard let link = node.link else { return [:] }
         let timeout =
-            question.names?.contains(where: SettingsTrial.concernsService) == true
+            question.names?.contains { SettingsTrial.concernsService($0, local.layers.declared) } == true
             ? Self.trialTimeout : Self.answerTimeout
         let answers = await link.askAll(question, of: link.reach.connected.filter(isAsked), timeout: timeout)
         return Dictionary(uniqueKeysWithValues: answers.map { ($0.key.rawValue, $0.value) })

@@ -11,9 +11,8 @@ package struct SettingsTrial: Sendable {
     /// What may pass, such as a service that is down.
     private(set) var warnings: [String] = []
 
-    static func concernsService(_ name: String) -> Bool {
-        name.hasPrefix("ldap-") || name.hasPrefix("oidc-")
-            || ["backup-dir", "backup-credentials-file", "lake"].contains(name)
+    static func concernsService(_ name: String, _ declared: ServeOptions) -> Bool {
+        declared.has(.namesService, name) || declared.relative(of: name, with: .familyNamesService) != nil
     }
 
     /// - Parameter failure: of the use of a service; nil if that has worked.

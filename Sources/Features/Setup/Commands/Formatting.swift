@@ -2,6 +2,7 @@ import Authentication
 import ClusterAdminFeature
 import ClusterCertificates
 import CommandLineClient
+import FeatureKit
 import Gateway
 import Glibc
 import JSON
@@ -195,7 +196,7 @@ struct Formatting {
             into: machine.data,
             as: settings,
             with: ServerProduct.current.installation(),
-            pathOptions: ServerProduct.current.pathOptions(),
+            optionRoles: ServerProduct.current.serveOptions().roles,
             progress: { if showsProgress { Console.progress("\r\u{1B}[K\($0)") } }
         )
         restoreReport = try JSONParser.parse(report)

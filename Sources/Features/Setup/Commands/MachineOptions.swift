@@ -2,6 +2,7 @@ import ClusterAdminFeature
 import ClusterCertificates
 import CommandLineClient
 import CommandParsing
+import FeatureKit
 import Gateway
 import Networking
 import Node
@@ -25,6 +26,7 @@ struct MachineOptions {
     private(set) var values: [String: [String]]
     /// The options that nobody has chosen, so that a peer's may replace them.
     private(set) var defaulted: Set<String> = ["tls-cert"]
+    let declared = ServerProduct.current.serveOptions()
     private let machine: Machine
     /// Names for the certificate, beside those of `allow-host`.
     private var hosts: [HostName]
@@ -107,7 +109,8 @@ struct MachineOptions {
     /// Takes those of a peer's options that this machine can use and has no value for.
     mutating func inherit(from peer: PeerOptions) throws -> Inheritance {
         let host = host
-        let inheritance = Inheritance(from: peer.values, own: values.filter { !defaulted.contains($0.key) }) {
+        let own = values.filter { !defaulted.contains($0.key) }
+        let inheritance = Inheritance(from: peer.values, own: own, declared: declared) {
             PortProbe.obstacle(host: host, port: $0) == nil
         }
         values.merge(inheritance.taken) { $1 }
@@ -140,7 +143,7 @@ struct MachineOptions {
     }
 
     private static func parse(_ arguments: [String]) throws -> [String: [String]] {
-        let pathOptions = ServerProduct.current.pathOptions()
+        let paths = ServerProduct.current.serveOptions().paths
         var values: [String: [String]] = [:]
         var rest = arguments[...]
         while let word = rest.popFirst() {
@@ -150,7 +153,8 @@ struct MachineOptions {
             }
             let given = parts.count == 2 ? parts[1] : rest.first?.hasPrefix("--") == false ? rest.popFirst() : nil
             var value = given ?? "true"
-            if pathOptions.contains(parts[0]), !value.contains("://") { value = try ClusterSettings.absolute(value) }
+            let isPath = paths.contains(String(parts[0].dropFirst(2)))
+            if isPath, !value.contains("://") { value = try ClusterSettings.absolute(value) }
             let isNegated = parts[0].hasPrefix("--no-") && given == nil
             values[String(parts[0].dropFirst(isNegated ? 5 : 2)), default: []].append(isNegated ? "false" : value)
         }
@@ -199,7 +203,7 @@ struct MachineOptions {
         if try machine.units?.configureNode(host: host, port: port, areOptionsMoved: isFirst) == true {
             hasChanged = true
         }
-        let ports = Inheritance.ports.compactMap { values[$0]?.last.flatMap { Int($0) } } + [Int(settings.listen.port)]
+        let ports = declared.ports.compactMap { values[$0]?.last.flatMap { Int($0) } } + [Int(settings.listen.port)]
         if try machine.units?.allowLowPorts(ports.contains { (1..<1_024).contains($0) }) == true { hasChanged = true }
         return hasChanged
     }

@@ -1,4 +1,5 @@
 import ClusterCertificates
+import FeatureKit
 import Glibc
 import Node
 import ProcessKit
@@ -37,7 +38,7 @@ struct PeerAdvice {
                     + "(\(peer.sites.joined(separator: ", "))). Repeat the command with --site NAME."
             )
         }
-        for (name, prefix) in PeerOptions.stores.sorted(by: { $0.key < $1.key }) {
+        for (name, prefix) in serve.declared.stores {
             guard let place = peer.location(name, for: serve.values) else { continue }
             if name == "backup-dir", place.hasPrefix("s3://"), peer.hasBackupCredentials == true { continue }
             let obstacle = place.hasPrefix("s3://") ? credentialsObstacle(prefix) : try await folderObstacle(place)

@@ -145,10 +145,10 @@ struct Setup {
     /// Takes the options of the node that admitted this one, or that it was restored from.
     private mutating func inherit(into serve: inout MachineOptions) async throws {
         let data = machine.data
-        let isRestored = token == nil
+        let (isRestored, declared) = (token == nil, serve.declared)
         let peer = try await machine.asOwner {
             if isRestored, try PeerOptions.load(from: data) == nil {
-                try PeerOptions(origin: "the original node", folder: data)?.save(in: data)
+                try PeerOptions(origin: "the original node", folder: data, declared: declared)?.save(in: data)
             }
             return try PeerOptions.load(from: data)
         }

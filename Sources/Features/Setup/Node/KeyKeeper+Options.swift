@@ -1,4 +1,5 @@
 import ClusterCertificates
+import FeatureKit
 import Gateway
 import Node
 import SettingsFeature
@@ -7,9 +8,10 @@ extension KeyKeeper {
     /// This node's options, for a machine that joins. That machine gets the site of the members that it replaces.
     nonisolated func options(forReplacing lost: [UInt64], among members: [MemberStatus]) async throws -> PeerOptions? {
         let (data, settings) = (node.folder.path, settings)
+        let declared = node.configuration.options.required(ServeOptions.self)
         let (found, certificate) = try await offload {
             (
-                try PeerOptions(origin: "node \(settings.nodeID)", folder: data),
+                try PeerOptions(origin: "node \(settings.nodeID)", folder: data, declared: declared),
                 try CertificateSummary.read(KeyFolder(settings.certificates).certificateFile).first
             )
         }

@@ -1,22 +1,25 @@
-import CommandParsing
+package import CommandParsing
+import FeatureKit
 package import OutboundHTTP
 import System
 
 /// Where the webhooks of subscriptions, and the key sets of webhook connectors, may be.
 package struct WebhookOptions: ParsableArguments, Sendable {
     @Option(
-        help: ArgumentHelp(
+        help: .local(
             "Allow webhooks of subscriptions, health probes of providers, and the 'jwkUrl' of connectors in this "
                 + "private network, like 10.0.0.0/8 or 127.0.0.1. May be repeated.",
-            valueName: "network"
+            valueName: "network",
+            traits: [.inherited, .compared(.wordsInSite)]
         )
     )
     var webhookAllowNetwork: [String] = []
 
     @Option(
-        help: ArgumentHelp(
+        help: .local(
             "PEM file with certificate authorities that webhooks and 'jwkUrl' may use, beside the system's.",
-            valueName: "file"
+            valueName: "file",
+            traits: [.compared(.presence)]
         ),
         completion: .file()
     )
@@ -39,4 +42,8 @@ package struct WebhookOptions: ParsableArguments, Sendable {
             throw ValidationError("\(error).")
         }
     }
+}
+
+extension SubscriptionsFeature {
+    package var options: [OptionSection] { [OptionSection("Subscriptions", WebhookOptions.self)] }
 }
