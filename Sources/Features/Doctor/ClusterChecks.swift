@@ -46,8 +46,7 @@ struct ClusterChecks {
     /// What the cluster lacks for production.
     func production() async -> [Diagnosis] {
         do {
-            let report = try await connection.send(request("/checkup/production"))
-            return (report.member("missing")?.arrayValue ?? []).map(Diagnosis.init(json:))
+            return try await connection.send(request("/checkup/production")).read(as: ProductionGaps.self).missing
         } catch {
             return [Self.unchecked("production", error)]
         }
@@ -68,9 +67,9 @@ struct ClusterChecks {
     }
 
     private func ownNode() async throws -> [Diagnosis] {
-        let checkup = try await connection.send(request("/checkup"))
-        var found = (checkup.member("findings")?.arrayValue ?? []).map(Diagnosis.init(json:))
-        let offset = abs(SystemClock.now.rawValue - Int64(checkup.member("time")?.integerValue ?? 0))
+        let checkup = try await connection.send(request("/checkup")).read(as: CheckupResult.self)
+        var found = checkup.findings
+        let offset = abs(SystemClock.now.rawValue - checkup.time)
         if offset > Self.clockLimit {
             let problem = "The clock of this machine differs from the server's by \(offset) ms."
             found.append(Diagnosis("clock", problem, fix: Self.clockFix))

@@ -118,9 +118,10 @@ package struct SecretsCommand: AsyncParsableCommand, Noun {
 
         func run() async throws {
             try await self.common.perform { session in
-                var body = JSONFields(texts: ["value": try self.value()])
-                body.set("hosts", toAny: self.host)
-                body.set("processes", toAny: self.process)
+                var given = SecretSettings(value: try self.value())
+                if !self.host.isEmpty { given.hosts = self.host }
+                if !self.process.isEmpty { given.processes = self.process }
+                var body = JSONFields(given)
                 let settings = [("host", "hosts"), ("process", "processes")]
                 try JSONFields.check(unset: self.unset, among: settings.map(\.0))
                 try body.keep(settings, of: try await session.stored(self.name, in: "secrets"), unset: self.unset)

@@ -11,20 +11,6 @@ import Subscriptions
 /// What a new version of a type would change: its rules, who uses it, and the stored values that do not fit it. It
 /// reads page by page, so it blocks no other work, and it may miss a value that is written meanwhile.
 final class TypeImpact {
-    static let shape: Shape = [
-        "name": .text, "currentVersion": Shape.integer.orNull, "compatible breaking": .boolean,
-        "changes": [TypeRoutes.violation],
-        "users": [["kind id type": .text, "version?": .integer, "elementId? variable?": .text]],
-        "keptBy": [["processDefinitionId": .text, "version instances": .integer]],
-        "checkedValues misfitCount": .integer,
-        "misfits": [
-            [
-                "kind name": .text, "collection? processDefinitionId?": .text, "processInstanceKey?": .key,
-                "errors": [TypeRoutes.violation],
-            ]
-        ],
-    ]
-
     private static let listedMisfits = 100
     /// No deployed file has it.
     private static let candidateKey: Int64 = -1
@@ -34,7 +20,7 @@ final class TypeImpact {
         let json: String
         let schema: TypeSchema
         var isList = false
-        let listing: JSONValue?
+        let listing: DataTypeMisfit?
     }
 
     private let call: Call
@@ -43,8 +29,8 @@ final class TypeImpact {
     private var candidate: TypeSource
     /// The new version, and the types that refer to it as they would be with it, by name.
     private var schemas: [String: TypeSchema] = [:]
-    private var users: [JSONValue] = []
-    private var misfits: [JSONValue] = []
+    private var users: [DataTypeUser] = []
+    private var misfits: [DataTypeMisfit] = []
     /// The versions whose instances have the type.
     private var running: [RunningVersion] = []
     private var (checkedCount, misfitCount): (Int64, Int64) = (0, 0)
@@ -64,7 +50,7 @@ final class TypeImpact {
         }
     }
 
-    func report() async throws -> JSONValue {
+    func report() async throws -> DataTypeImpact {
         let schema = try await self.call.schema(of: [self.candidate])
         self.schemas[self.name.name] = schema
         let current = try await self.call.dataType(self.name, tenantID: self.tenantID)
@@ -79,17 +65,20 @@ final class TypeImpact {
         try await self.findCollections()
         try await self.findSubscriptions()
         let keeping = (changes.isEmpty ? [] : self.running).map {
-            JSONValue(members: [
-                "processDefinitionId": .string($0.processID), "version": .int($0.version), "instances": .int($0.count),
-            ])
+            DataTypeKeeper(processID: $0.processID, version: $0.version, instances: $0.count)
         }
-        return JSONValue(members: [
-            "name": .string(self.name.name), "currentVersion": current?.name.version.map { .int(Int64($0)) } ?? .null,
-            "compatible": .bool(changes.isEmpty), "breaking": .bool(!changes.isEmpty || self.misfitCount > 0),
-            "changes": .array(changes.map(\.json)), "users": .array(self.users), "keptBy": .array(keeping),
-            "checkedValues": .int(self.checkedCount), "misfitCount": .int(self.misfitCount),
-            "misfits": .array(self.misfits),
-        ])
+        return DataTypeImpact(
+            name: self.name.name,
+            currentVersion: current?.name.version.map { Int64($0) },
+            isCompatible: changes.isEmpty,
+            isBreaking: !changes.isEmpty || self.misfitCount > 0,
+            changes: changes.map(\.listed),
+            users: self.users,
+            keptBy: keeping,
+            checkedValues: self.checkedCount,
+            misfitCount: self.misfitCount,
+            misfits: self.misfits
+        )
     }
 
     // MARK: Users
@@ -102,14 +91,9 @@ final class TypeImpact {
         at element: String? = nil,
         _ variable: String? = nil
     ) {
-        var user = JSONObject()
-        user.set("kind", .string(kind))
-        user.set("id", .string(id))
-        if let version { user.set("version", .int(version)) }
-        user.set("type", .string(type))
-        if let element { user.set("elementId", .string(element)) }
-        if let variable { user.set("variable", .string(variable)) }
-        self.users.append(.object(user))
+        self.users.append(
+            DataTypeUser(kind: kind, id: id, version: version, type: type, elementID: element, variable: variable)
+        )
     }
 
     private func isAffected(_ type: String) -> Bool { TypeName(type).flatMap { self.schemas[$0.name] } != nil }
@@ -201,10 +185,8 @@ final class TypeImpact {
             ])
             try await self.call.seeingAll.forEachPage(of: objects, filter, pageSize: 1_000) { rows in
                 let values = rows.map { row in
-                    let listing = JSONValue(members: [
-                        "kind": .string("object"), "collection": .string(collection),
-                        "name": .string(row.text("name", of: objects)),
-                    ])
+                    let name = row.text("name", of: objects)
+                    let listing = DataTypeMisfit(kind: "object", collection: collection, name: name)
                     return Stored(
                         json: row.text("value", of: objects),
                         schema: schema,
@@ -253,10 +235,12 @@ final class TypeImpact {
             guard let object = objects.first(where: { $0.variable == name }), let schema = self.schemas[object.type],
                 !object.isOptional || json != "null"
             else { return nil }
-            let listing = JSONValue(members: [
-                "kind": .string("variable"), "processDefinitionId": .string(model.id),
-                "processInstanceKey": .string(String(instance)), "name": .string(name),
-            ])
+            let listing = DataTypeMisfit(
+                kind: "variable",
+                processID: model.id,
+                instanceKey: String(instance),
+                name: name
+            )
             return Stored(json: json, schema: schema, isList: object.isList, listing: isReadable ? listing : nil)
         }
         try await call.forEachPage(of: .processInstance, Self.running(definition), pageSize: 500) { instances in
@@ -279,9 +263,9 @@ final class TypeImpact {
         self.checkedCount += Int64(values.count)
         for (value, violations) in zip(values, results) where !violations.isEmpty {
             self.misfitCount += 1
-            guard self.misfits.count < Self.listedMisfits, var listing = value.listing?.objectValue else { continue }
-            listing.set("errors", .array(violations.map(\.json)))
-            self.misfits.append(.object(listing))
+            guard self.misfits.count < Self.listedMisfits, var listing = value.listing else { continue }
+            listing.errors = violations.map(\.listed)
+            self.misfits.append(listing)
         }
     }
 }

@@ -8,14 +8,10 @@ import ProcessesFeature
 
 /// Reading data types, and testing values and new versions against them.
 enum TypeRoutes {
-    static let violation = Shape.named("TypeViolation", ["pointer rule message": .text])
-
     /// Whoever writes values needs to know their types.
     private static let readers = RouteNeed.oneOf([.readResource, .deploy, .createInstance, .createObject, .work])
     private static let limits: ClosedRange<Int64> = 1...1_000
     private static let path = "/thalweg/v1/types/{typeName}"
-    private static let listed: Shape = ["name": .text, "version": .integer, "resourceKey": .key]
-    private static let version = listed.and(["imports": [.key], "schema": .anything])
     private static let reading = Shape.inTenant.and(["consistency?": .consistency])
 
     static let routes: [Route] = [
@@ -26,7 +22,7 @@ enum TypeRoutes {
             needs: readers,
             audit: .resource,
             query: reading.and(["prefix? after?": .text, "limit?": .integer(in: limits)]),
-            gives: ["items": [listed], "next": .text.orNull],
+            gives: DataTypeListing.shape,
             note: "`next` is the `after` of the next page",
             handler: list
         ),
@@ -37,7 +33,7 @@ enum TypeRoutes {
             needs: readers,
             audit: .resource,
             query: reading,
-            gives: version.and(["references": [version]]),
+            gives: ResolvedDataType.shape,
             note: "`customer` is the latest version, `customer@3` a certain one",
             handler: get
         ),
@@ -49,7 +45,7 @@ enum TypeRoutes {
             audit: RouteAudit.resource.readOnly,
             takes: ["value": .anything],
             query: .inTenant,
-            gives: ["valid": .boolean, "version": .integer, "errors": [violation]],
+            gives: DataTypeValidation.shape,
             handler: validate
         ),
         Route(
@@ -60,7 +56,7 @@ enum TypeRoutes {
             audit: RouteAudit.resource.readOnly,
             takes: ["schema": .anything],
             query: .inTenant,
-            gives: TypeImpact.shape,
+            gives: DataTypeImpact.shape,
             note: "Lists only the misfits that the caller may read, and counts all"
         ) { call in
             let name = try typeName(call)
@@ -69,7 +65,7 @@ enum TypeRoutes {
             }
             let schema = try member("schema", of: call).serialized()
             let impact = try await TypeImpact(call, of: name, content: schema, tenantID: try tenantID(call))
-            return .json(try await impact.report())
+            return .message(try await impact.report())
         },
     ]
 
@@ -85,21 +81,19 @@ enum TypeRoutes {
             after: call.queryText("after"),
             limit: try call.queryNumber("limit", in: limits).map { Int($0) } ?? .max
         )
-        let next = page.next.map { JSONValue.string($0) } ?? .null
-        return .json(JSONValue(members: ["items": .array(page.types.map { .object(item($0)) }), "next": next]))
+        return .message(DataTypeListing(items: page.types.map(item), next: page.next))
     }
 
     @Sendable
     private static func get(_ call: Call) async throws -> Response {
         let items = try await call.withImports([try await source(call)]).map { source in
-            var item = Self.item(source)
-            item.set("imports", .array(source.imports.map { .string(String($0)) }))
-            item.set("schema", try source.document())
-            return item
+            DataTypeVersion(
+                listed: item(source),
+                imports: source.imports.map { String($0) },
+                schema: try source.document()
+            )
         }
-        var type = items[0]
-        type.set("references", .array(items.dropFirst().map { .object($0) }))
-        return .json(JSONValue.object(type))
+        return .message(ResolvedDataType(version: items[0], references: Array(items.dropFirst())))
     }
 
     @Sendable
@@ -108,20 +102,13 @@ enum TypeRoutes {
         let schema = try await call.schema(of: [try await source(call)])
         // A large value must not block the other connections of this thread.
         let validation = await Task.detached { schema.validate(value) }.value
-        return .json(
-            JSONValue(members: [
-                "valid": .bool(validation.isValid), "version": .int(Int64(schema.name?.version ?? 0)),
-                "errors": .array(validation.violations.map(\.json)),
-            ])
-        )
+        let (version, errors) = (Int64(schema.name?.version ?? 0), validation.violations.map(\.listed))
+        return .message(DataTypeValidation(isValid: validation.isValid, version: version, errors: errors))
     }
 
-    private static func item(_ source: TypeSource) -> JSONObject {
-        var item = JSONObject()
-        item.set("name", .string(source.name.name))
-        item.set("version", .int(Int64(source.name.version ?? 0)))
-        item.set("resourceKey", .string(String(source.key)))
-        return item
+    private static func item(_ source: TypeSource) -> ListedDataType {
+        let version = Int64(source.name.version ?? 0)
+        return ListedDataType(name: source.name.name, version: version, resourceKey: String(source.key))
     }
 
     /// The one member of the body. Null is a value here.
@@ -155,4 +142,8 @@ enum TypeRoutes {
         }
         return source
     }
+}
+
+extension Violation {
+    var listed: DataTypeViolation { DataTypeViolation(pointer: self.pointer, rule: self.rule, message: self.message) }
 }

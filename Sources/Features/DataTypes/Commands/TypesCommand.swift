@@ -38,9 +38,9 @@ package struct TypesCommand: AsyncParsableCommand {
         }
     }
 
-    static func line(_ violation: JSONValue) -> String {
-        let pointer = violation.text("pointer")
-        return TerminalText.sanitized("\(pointer.isEmpty ? "the value" : pointer) \(violation.text("message"))")
+    static func line(_ violation: DataTypeViolation) -> String {
+        let pointer = violation.pointer
+        return TerminalText.sanitized("\(pointer.isEmpty ? "the value" : pointer) \(violation.message)")
     }
 
     struct List: AsyncParsableCommand {
@@ -59,8 +59,8 @@ package struct TypesCommand: AsyncParsableCommand {
                 let items = try await session.connection.send(request).member("items")?.arrayValue ?? []
                 guard !session.isJSON else { return try Console.lines(items.map(\.compactText)) }
                 var table = Table([.text("NAME"), .number("VERSION"), .key("KEY")])
-                for item in items {
-                    table.append([item.text("name"), item.digits("version"), item.text("resourceKey")])
+                for item in items.map({ $0.read(as: ListedDataType.self) }) {
+                    table.append([item.name, String(item.version), item.resourceKey])
                 }
                 if items.isEmpty { Console.note("no data types are deployed") }
                 try Console.lines(table.lines(fitting: session.terminal.width))
@@ -90,7 +90,7 @@ package struct TypesCommand: AsyncParsableCommand {
                 )
                 let type = try await session.connection.send(request)
                 try session.show(type) {
-                    String(decoding: type.member("schema")?.serializedPretty() ?? [], as: UTF8.self)
+                    String(decoding: type.read(as: DataTypeVersion.self).schema.serializedPretty(), as: UTF8.self)
                         .split(separator: "\n").map { TerminalText.sanitized(String($0)) }
                 }
             }
@@ -124,7 +124,7 @@ package struct TypesCommand: AsyncParsableCommand {
                 let result = try await session.connection.send(
                     session.request(.post, path: path, body, about: "the data type")
                 )
-                let errors = result.member("errors")?.arrayValue ?? []
+                let errors = result.read(as: DataTypeValidation.self).errors
                 try session.show(result) { errors.isEmpty ? ["the value fits"] : errors.map(TypesCommand.line) }
                 if !errors.isEmpty { throw ExitCode(ClientFailure.Code.refused.rawValue) }
             }
@@ -164,7 +164,9 @@ package struct TypesCommand: AsyncParsableCommand {
                     try await session.connection.send(request)
                 }
                 try session.show(report) { ImpactReport(report).lines(width: session.terminal.width) }
-                if report.member("breaking") == .bool(true) { throw ExitCode(ClientFailure.Code.refused.rawValue) }
+                if report.read(as: DataTypeImpact.self).isBreaking {
+                    throw ExitCode(ClientFailure.Code.refused.rawValue)
+                }
             }
         }
     }

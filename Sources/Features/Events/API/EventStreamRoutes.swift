@@ -7,9 +7,6 @@ import StateMachine
 
 /// Reads the durable event stream by cursor (docs/reference/event-types.md).
 enum EventStreamRoutes {
-    private static let typeLimit = 50
-    private static let instanceLimit = 10_000
-    private static let longestWait: Int64 = 60_000
     private static let retryLimit = 16
 
     static let routes: [Route] = [
@@ -19,10 +16,7 @@ enum EventStreamRoutes {
             "Read CloudEvents from a cursor",
             needs: .login,
             audit: .resource.readOnly,
-            takes: [
-                "after": .name, "types?": .list(.name), "limit?": .integer(in: 1...Int64(EventReader.eventLimit)),
-                "requestTimeout?": .integer(in: 0...longestWait), "processInstanceKeys?": .list(.key),
-            ],
+            takes: EventReadRequest.shape,
             gives: [
                 "items": .list(.variables), "cursor": .text, "hasMore": .boolean, "unavailableGroups": .list(.integer),
             ],
@@ -34,12 +28,10 @@ enum EventStreamRoutes {
     @Sendable
     private static func read(_ call: Call) async throws -> Response {
         guard let reader = call.services[EventReader.self] else { throw Problem.unsupported("The event stream") }
-        let body = try call.object()
-        let after = try body.requiredString("after")
-        let selection = EventSelection(types: try types(body), access: call.access)
-        let limit = try body.integer("limit", in: 1...EventReader.eventLimit) ?? 1_000
-        let wait = try body.integer("requestTimeout", in: 0...longestWait) ?? 0
-        let instances = try body.strings("processInstanceKeys", limit: instanceLimit).map { texts in
+        let body = try call.message(EventReadRequest.self)
+        let (after, limit, wait) = (body.after, body.limit, body.wait)
+        let selection = EventSelection(types: try checked(body.types), access: call.access)
+        let instances = try body.instanceKeys.map { texts in
             Set(try texts.map { try Call.key($0, name: "processInstanceKeys") })
         }
         let beginsWithWhatIsKept = after == "earliest" || DateTime.milliseconds(after) != nil
@@ -69,8 +61,7 @@ enum EventStreamRoutes {
         }
     }
 
-    private static func types(_ body: RequestObject) throws -> [String] {
-        let types = try body.strings("types", limit: typeLimit) ?? []
+    private static func checked(_ types: [String]) throws -> [String] {
         if let wrong = types.first(where: { $0.isEmpty || $0.dropLast().contains("*") }) {
             throw Problem.invalid(
                 "\(Problem.quoted(wrong)) in 'types' is not a type like 'thalweg.instance.completed' or "

@@ -1,7 +1,6 @@
 import Basics
 import HTTPAPI
 import Insight
-import JSON
 import ProcessEngine
 import ProcessKit
 import StateMachine
@@ -12,19 +11,6 @@ enum ReportRoute {
     private static let traceLimit = 10_000
     private static let stepLimit = 500_000
 
-    private static let shape: Shape = [
-        "processDefinitionKey": .key,
-        "processDefinitionId tenantId": .text,
-        "completed terminated analyzed intervalLength pathCount": .integer,
-        "isTruncated": .boolean,
-        "duration": Distribution.shape.orNull,
-        "intervals": .list(["start": .date, "completed terminated": .integer, "duration": Distribution.shape.orNull]),
-        "bottleneck": Shape.text.orNull,
-        "elements": .list(["elementId elementName": .text, "waiting": Distribution.shape]),
-        "paths": .list(["elementIds elementNames repeatedElementIds": .list(.text), "duration": Distribution.shape]),
-        "forecastAccuracy": ForecastAccuracy.shape.orNull,
-    ]
-
     static let route = Route(
         .GET,
         "/thalweg/v1/process-definitions/{processDefinitionKey}/insight",
@@ -32,7 +18,7 @@ enum ReportRoute {
         needs: .oneOf([.readInstance]),
         audit: .processInstance,
         query: ["from? to?": .date, "allVersions?": .boolean, "consistency?": .consistency],
-        gives: shape,
+        gives: ProcessInsight.shape,
         note: "See [insight](lake.md#api)",
         handler: answer
     ).withStrictQuery
@@ -59,15 +45,14 @@ enum ReportRoute {
         let queue = call.backend.shared { AnalysisQueue() }
         let (report, isTruncated) = try await queue.run { [filters] in try await analyze(filters, call) }
 
-        var writer = JSONWriter()
-        writer.beginObject()
-        writer.keyMember("processDefinitionKey", key)
-        writer.member("processDefinitionId", id)
-        writer.member("tenantId", tenantID)
-        writer.member("isTruncated", isTruncated)
-        report.writeMembers(to: &writer)
-        writer.endObject()
-        return try .json(writer).answering(call)
+        var insight = ProcessInsight(
+            definitionKey: String(key.rawValue),
+            processID: id,
+            tenantID: tenantID,
+            isTruncated: isTruncated
+        )
+        insight.add(report)
+        return try .message(insight).answering(call)
     }
 
     private static func analyze(_ filters: [SearchFilter], _ call: Call) async throws -> (ProcessReport, Bool) {

@@ -4,7 +4,6 @@ import EventsFeature
 import Gateway
 import HTTPAPI
 import Identity
-import JSON
 import ProcessEngine
 import StateMachine
 
@@ -24,7 +23,7 @@ struct StoryRoute {
         needs: .login,
         audit: .processInstance,
         query: ["after?": .name, "consistency?": .consistency],
-        gives: ["items": [StoryLine.shape], "cursor": .text, "hasMore": .boolean, "gaps": [.text]],
+        gives: StoryPage.shape,
         note: "Send `cursor` as `after` for the rest, and for what happens later. See [stories](identity.md#stories)"
     ) { call in
         do {
@@ -81,12 +80,7 @@ struct StoryRoute {
             let lost = batch.events.isEmpty && batch.isAtEnd ? .max : keptSince?.rawValue ?? .min
             lines = (try await recorded(before: lost) + lines).sorted { $0.time < $1.time }
         }
-        return .json(
-            JSONValue(members: [
-                "items": .array(lines.map(\.json)), "cursor": .string(batch.cursor.text),
-                "hasMore": .bool(!batch.isAtEnd), "gaps": .array(gaps.map { .string($0) }),
-            ])
-        )
+        return .message(StoryPage(items: lines, cursor: batch.cursor.text, hasMore: !batch.isAtEnd, gaps: gaps))
     }
 
     private func time(_ field: String) -> GroupTime? {

@@ -26,20 +26,21 @@ package struct ForecastCommand: AsyncParsableCommand {
             let (root, subject) = (APIRequest.ownRoot, "process instance \(key)")
             let request = APIRequest(.get, "process-instances", key.text, "forecast", root: root, about: subject)
             let answer = try await session.connection.send(request)
-            try session.show(answer) { Self.lines(of: answer) + (answer.member("accuracy")?.accuracyLines ?? []) }
+            let forecast = answer.read(as: InstanceForecast.self)
+            try session.show(answer) { Self.lines(of: forecast) + (forecast.accuracy?.lines ?? []) }
         }
     }
 
-    private static func lines(of answer: JSONValue) -> [String] {
-        guard answer.text("state") == "ACTIVE" else {
-            return [TerminalText.sanitized("No forecast: the instance is \(answer.text("state").lowercased()).")]
+    private static func lines(of forecast: InstanceForecast) -> [String] {
+        guard forecast.state == "ACTIVE" else {
+            return [TerminalText.sanitized("No forecast: the instance is \(forecast.state.lowercased()).")]
         }
-        guard let completion = answer.member("completion") else {
+        guard let completion = forecast.completion else {
             return ["No forecast yet: too few instances of this version have completed."]
         }
-        let times = ["earliest", "latest", "likely"].map { TerminalText.timestamp(completion.text($0)) }
+        let times = [completion.earliest, completion.latest, completion.likely].map { TerminalText.timestamp($0) }
         let range = "between \(times[0]) and \(times[1]), most likely \(times[2])."
-        guard completion.member("isOverdue")?.boolValue == true else { return ["Expected to complete \(range)"] }
+        guard completion.isOverdue else { return ["Expected to complete \(range)"] }
         return ["It has waited longer than nearly all before it.", "If it moves on now, it should complete \(range)"]
     }
 }

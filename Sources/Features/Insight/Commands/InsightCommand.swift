@@ -38,7 +38,9 @@ package struct InsightCommand: AsyncParsableCommand {
                 subject: "process \(process)"
             )
             let report = try await session.withProgress({ "analyzing" }) { try await session.connection.send(request) }
-            try session.show(report) { Self.lines(of: report, width: session.terminal.width) }
+            try session.show(report) {
+                Self.lines(of: report.read(as: ProcessInsight.self), width: session.terminal.width)
+            }
         }
     }
 
@@ -58,45 +60,44 @@ package struct InsightCommand: AsyncParsableCommand {
         return item.text("processDefinitionKey")
     }
 
-    private static func lines(of report: JSONValue, width: Int?) -> [String] {
-        let newest = report.member("isTruncated")?.boolValue == true ? " (only the newest)" : ""
-        let counts = [report.count("completed"), report.count("terminated")].map { TerminalText.grouped($0) }
+    private static func lines(of report: ProcessInsight, width: Int?) -> [String] {
+        let newest = report.isTruncated ? " (only the newest)" : ""
+        let counts = [report.completed, report.terminated].map { TerminalText.grouped($0) }
         var lines = ["\(counts[0]) completed, \(counts[1]) canceled\(newest)"]
-        guard let duration = report.member("duration") else { return lines }
+        guard let duration = report.duration else { return lines }
         lines.append(
-            "Duration: median \(duration.duration("p50")), 90 % within \(duration.duration("p90")), 99 % within "
-                + duration.duration("p99")
+            "Duration: median \(duration.p50.roughDuration), 90 % within \(duration.p90.roughDuration), 99 % within "
+                + duration.p99.roughDuration
         )
-        let elements = report.items("elements").filter { $0.member("waiting")?.count("total") != 0 }
+        let elements = report.elements.filter { $0.waiting.total != 0 }
         if let first = elements.first {
-            let analyzed = TerminalText.counted(report.count("analyzed"), "completed instance")
-            lines += [TerminalText.sanitized("Bottleneck in \(analyzed): \(first.text("elementName"))"), ""]
+            let analyzed = TerminalText.counted(report.analyzed, "completed instance")
+            lines += [TerminalText.sanitized("Bottleneck in \(analyzed): \(first.name)"), ""]
             lines += table(ofElements: elements).lines(fitting: width)
         }
-        lines += [""] + table(ofPaths: report.items("paths")).lines(fitting: width)
-        return lines + (report.member("forecastAccuracy").map { [""] + $0.accuracyLines } ?? [])
+        lines += [""] + table(ofPaths: report.paths).lines(fitting: width)
+        return lines + (report.accuracy.map { [""] + $0.lines } ?? [])
     }
 
-    private static func table(ofElements elements: [JSONValue]) -> Table {
+    private static func table(ofElements elements: [InsightElement]) -> Table {
         var table = Table([
             .text("ELEMENT"), .number("SHARE"), .number("VISITS"), .number("MEAN"), .number("MEDIAN"), .number("P90"),
         ])
-        let total = elements.reduce(0.0) { $0 + Double($1.member("waiting")?.count("total") ?? 0) }
+        let total = elements.reduce(0.0) { $0 + Double($1.waiting.total) }
         for element in elements {
-            let times = element.member("waiting") ?? .null
-            let share = Int((100 * Double(times.count("total")) / total).rounded())
-            let head = [element.text("elementId"), "\(share) %", times.digits("count")]
-            table.append(head + ["mean", "p50", "p90"].map { times.duration($0) })
+            let times = element.waiting
+            let share = Int((100 * Double(times.total) / total).rounded())
+            let head = [element.id, "\(share) %", String(times.count)]
+            table.append(head + [times.mean, times.p50, times.p90].map(\.roughDuration))
         }
         return table
     }
 
-    private static func table(ofPaths paths: [JSONValue]) -> Table {
+    private static func table(ofPaths paths: [InsightPath]) -> Table {
         var table = Table([.number("INSTANCES"), .number("MEDIAN"), .message("PATH")])
         for path in paths {
-            let (times, repeated) = (path.member("duration") ?? .null, path.items("repeatedElementIds"))
-            let steps = path.items("elementIds").map { ($0.stringValue ?? "") + (repeated.contains($0) ? "+" : "") }
-            table.append([times.digits("count"), times.duration("p50"), steps.joined(separator: " > ")])
+            let steps = path.ids.map { $0 + (path.repeatedIDs.contains($0) ? "+" : "") }
+            table.append([String(path.duration.count), path.duration.p50.roughDuration, steps.joined(separator: " > ")])
         }
         return table
     }

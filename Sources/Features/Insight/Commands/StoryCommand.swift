@@ -34,7 +34,7 @@ package struct StoryCommand: AsyncParsableCommand {
         try await common.perform { session in
             let (items, gaps) = try await session.withProgress({ "reading the story" }) { try await self.read(session) }
             let result = JSONValue(members: ["items": .array(items), "gaps": .array(gaps.map { .string($0) })])
-            try session.show(result) { lines(items) }
+            try session.show(result) { lines(items.map { $0.read(as: StoryLine.self) }) }
             for gap in gaps { Console.note(Self.gapTexts[gap] ?? gap) }
         }
     }
@@ -43,29 +43,28 @@ package struct StoryCommand: AsyncParsableCommand {
         var (items, gaps, query) = ([JSONValue](), Set<String>(), "")
         while true {
             let path = "/process-instances/\(key.text)/story" + query
-            let page = try await session.connection.send(
+            let answer = try await session.connection.send(
                 APIRequest(method: .get, root: APIRequest.ownRoot, path: path, subject: "process instance \(key)")
             )
-            items += page.member("items")?.arrayValue ?? []
-            gaps.formUnion(page.member("gaps")?.arrayValue?.compactMap(\.stringValue) ?? [])
-            guard page.member("hasMore") == .bool(true) else {
+            let page = answer.read(as: StoryPage.self)
+            items += answer.member("items")?.arrayValue ?? []
+            gaps.formUnion(page.gaps)
+            guard page.hasMore else {
                 return (items.sorted { $0.text("time") < $1.text("time") }, gaps.sorted())
             }
-            query = "?after=" + page.text("cursor").percentEncoded
+            query = "?after=" + page.cursor.percentEncoded
         }
     }
 
     /// Nothing is cut to the terminal's width, because a reason is what an auditor reads.
-    private func lines(_ items: [JSONValue]) -> [String] {
+    private func lines(_ items: [StoryLine]) -> [String] {
         let rows =
             [["TIME", "WHO", "WHAT", "ON", "DETAIL"]]
             + items.map { item in
-                let called = item.text("processInstanceKey") == key.text ? "" : item.text("processInstanceKey")
+                let called = item.instance == key.text ? "" : item.instance
                 return [
-                    TerminalText.timestamp(item.text("time")), item.member("actor")?.stringValue ?? "-",
-                    item.text("action"),
-                    [called, item.text("elementId")].filter { !$0.isEmpty }.joined(separator: " "),
-                    item.text("detail"),
+                    TerminalText.timestamp(DateTime.text(item.time)), item.actor ?? "-", item.action,
+                    [called, item.elementID ?? ""].filter { !$0.isEmpty }.joined(separator: " "), item.detail,
                 ].map(TerminalText.sanitized)
             }
         let widths = (0..<4).map { column in rows.map { $0[column].count }.max() ?? 0 }

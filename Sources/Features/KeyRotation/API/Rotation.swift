@@ -2,7 +2,6 @@ import Authentication
 import Basics
 import Gateway
 import HTTPAPI
-import JSON
 import KeyRotation
 import Node
 import SettingsFeature
@@ -22,7 +21,7 @@ struct Rotation {
         "Switch all nodes to a new secrets key, and encrypt all stored credentials with it",
         needs: .administrator,
         takes: [:],
-        gives: ["keyId": .text, "isGenerated": .boolean, "reencrypted": .integer, "unreadable": [.text]],
+        gives: RotatedSecretsKey.shape,
         note: "409 unless every member responds. `unreadable` names values whose key no node has"
     ) { call in
         _ = try call.object(isRequired: false)
@@ -61,12 +60,10 @@ struct Rotation {
             )
         }
         holder.node.logger.notice("rotated the secrets key", metadata: ["key": "\(keyID)", "values": "\(count)"])
-        return .json(
-            JSONValue(members: [
-                "keyId": .string(keyID), "isGenerated": .bool(holder.isManaged), "reencrypted": .int(count),
-                "unreadable": .array(unreadable.map { .string($0) }),
-            ])
-        )
+        var result = RotatedSecretsKey()
+        (result.keyID, result.isGenerated) = (keyID, holder.isManaged)
+        (result.reencrypted, result.unreadable) = (count, unreadable)
+        return .message(result)
     }
 
     /// - Returns: the id of the new key, with which every member can now decrypt.

@@ -1,7 +1,6 @@
 import CommandLineClient
 import CommandParsing
 import JSON
-import ProcessKit
 
 struct RotateSecretsKeyCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
@@ -27,19 +26,19 @@ struct RotateSecretsKeyCommand: AsyncParsableCommand {
             let answer = try await session.withProgress({ "encrypting with the new key" }) { [request] in
                 try await session.connection.send(request)
             }
+            let result = answer.read(as: RotatedSecretsKey.self)
             try session.show(answer) {
                 [
-                    "All nodes use the secrets key \(answer.text("keyId")). Values that were re-encrypted: "
-                        + "\(answer.digits("reencrypted")).",
-                    answer["isGenerated"].boolValue == true
+                    "All nodes use the secrets key \(result.keyID). Values that were re-encrypted: "
+                        + "\(result.reencrypted).",
+                    result.isGenerated
                         ? "Backups need it from now on, so write a new kit with: thalweg cluster recovery-kit FILE"
                         : "Backups need it from now on, so keep a copy of the key file.",
                 ].map { TerminalText.sanitized($0) }
             }
-            let unreadable = (answer["unreadable"].arrayValue ?? []).compactMap(\.stringValue)
-            guard !unreadable.isEmpty else { return }
+            guard !result.unreadable.isEmpty else { return }
             throw ClientFailure.refused(
-                "no key in the key file decrypts \(unreadable.joined(separator: ", ")); set them again"
+                "no key in the key file decrypts \(result.unreadable.joined(separator: ", ")); set them again"
             )
         }
     }
