@@ -17,11 +17,7 @@ enum LakeRoutes {
             path,
             "Show the lake's lag and tables",
             needs: .cluster(.readSystem),
-            gives: [
-                "location": .text, "writer lagMilliseconds": .integer, "failure": .text.orNull,
-                "committedAt": .date.orNull, "tables": [["name": .text, "version files rows bytes": .integer]],
-                "gaps": [.variables], "verifying": .text.orNull,
-            ],
+            gives: LakeStatus.shape,
             note: note
         ) { call in .json(try await call.order(LakeOrder(.status))) },
         simple("flush", "Write all that was acknowledged to the lake", .flush),
@@ -32,11 +28,11 @@ enum LakeRoutes {
             "Merge the lake's small files",
             needs: .cluster(.updateSystem),
             audit: .cluster.action("COMPACT"),
-            takes: ["vacuum?": .boolean],
-            gives: ["mergedFiles": .integer],
+            takes: LakeCompactionRequest.shape,
+            gives: LakeCompactionResult.shape,
             note: note
         ) { call in
-            let vacuums = try call.object(isRequired: false).bool("vacuum") ?? false
+            let vacuums = try call.message(LakeCompactionRequest.self, isRequired: false).vacuum
             return .json(try await call.order(LakeOrder(vacuums ? .compactAndVacuum : .compact)))
         },
         Route(
@@ -45,14 +41,11 @@ enum LakeRoutes {
             "Compare the lake with the history, or repair it",
             needs: .cluster(.updateSystem),
             audit: .cluster.action("VERIFY"),
-            takes: ["repair?": .boolean],
-            gives: [
-                "isSound isRepaired": .boolean, "comparedFrom": .date.orNull, "problems": [.text], "gaps": [.variables],
-                "tables": [["name": .text, "rows missingRows extraRows damagedFiles": .integer]],
-            ],
+            takes: LakeVerificationRequest.shape,
+            gives: LakeVerificationReport.shape,
             note: note
         ) { call in
-            let repairs = try call.object(isRequired: false).bool("repair") ?? false
+            let repairs = try call.message(LakeVerificationRequest.self, isRequired: false).repair
             return .json(try await call.order(LakeOrder(repairs ? .repair : .verify)))
         },
         Route(
@@ -61,8 +54,8 @@ enum LakeRoutes {
             "Erase process instances from the lake",
             needs: .administrator,
             audit: .cluster.action("ERASE"),
-            takes: ["processInstanceKeys": .list(.key)],
-            gives: ["erasedRows": .integer],
+            takes: LakeErasureRequest.shape,
+            gives: LakeErasureResult.shape,
             note: note,
             handler: erase
         ),
@@ -87,7 +80,7 @@ enum LakeRoutes {
     @Sendable
     private static func erase(_ call: Call) async throws -> Response {
         let name = "processInstanceKeys"
-        let texts = try call.object().strings(name, limit: LakeOrder.keyLimit) ?? []
+        let texts = try call.message(LakeErasureRequest.self).keys
         guard !texts.isEmpty else { throw Problem.invalid("'\(name)' must have at least one key") }
         let keys = try texts.map { try Call.key($0, name: name).rawValue }
         call.note?.set(description: "process instances " + Problem.shortened(texts.joined(separator: ", "), to: 500))

@@ -25,10 +25,11 @@ extension LakeCommand {
             try await common.perform { session in
                 let progress = Task { if session.terminal.showsProgress { try await Self.showProgress(session) } }
                 defer { progress.cancel() }
-                let body = JSONValue(members: ["repair": .bool(repair)])
-                let report = try await session.connection.send(request("verification", body))
-                try session.show(report) { Self.lines(report, width: session.terminal.width) }
-                guard repair || report.member("isSound")?.boolValue == true else {
+                let body = JSONValue(LakeVerificationRequest(repair: repair))
+                let answer = try await session.connection.send(request("verification", body))
+                let report = answer.read(as: LakeVerificationReport.self)
+                try session.show(answer) { Self.lines(report, width: session.terminal.width) }
+                guard repair || report.isSound else {
                     throw ClientFailure.refused("the lake is damaged; run 'thalweg lake verify --repair'")
                 }
             }
@@ -39,29 +40,28 @@ extension LakeCommand {
             while true {
                 try await Task.sleep(for: .seconds(2))
                 let request = APIRequest(.get, "lake", root: APIRequest.ownRoot, about: "the lake")
-                let day = try await session.connection.send(request).member("verifying")?.stringValue
+                let day = try await session.connection.send(request).read(as: LakeStatus.self).verifying
                 if let day, day != shown { Console.note(TerminalText.sanitized("reading \(day)")) }
                 shown = day
             }
         }
 
-        private static func lines(_ report: JSONValue, width: Int?) -> [String] {
+        private static func lines(_ report: LakeVerificationReport, width: Int?) -> [String] {
             var table = Table([
                 .text("TABLE"), .number("ROWS"), .number("MISSING"), .number("EXTRA"), .number("DAMAGED FILES"),
             ])
-            let items = report.member("tables")?.arrayValue ?? []
-            for item in items {
-                table.append(
-                    [item.text("name")] + ["rows", "missingRows", "extraRows", "damagedFiles"].map(item.digits)
-                )
+            for item in report.tables {
+                table.append([
+                    item.name, "\(item.rows)", "\(item.missingRows)", "\(item.extraRows)", "\(item.damagedFiles)",
+                ])
             }
-            var notes = (report.member("problems")?.arrayValue?.compactMap(\.stringValue) ?? []) + gapLines(report)
-            if let from = report.member("comparedFrom")?.stringValue {
+            var notes = report.problems + gapLines(report.gaps)
+            if let from = report.comparedFrom {
                 notes.append("rows from before \(from) were only read, because their events have expired")
             }
-            if report.member("isSound")?.boolValue == true { notes.append("the lake agrees with the history") }
-            if report.member("isRepaired")?.boolValue == true { notes.append("the lake is repaired") }
-            return (items.isEmpty ? [] : table.lines(fitting: width)) + notes.map(TerminalText.sanitized)
+            if report.isSound { notes.append("the lake agrees with the history") }
+            if report.isRepaired { notes.append("the lake is repaired") }
+            return (report.tables.isEmpty ? [] : table.lines(fitting: width)) + notes.map(TerminalText.sanitized)
         }
     }
 }

@@ -34,8 +34,8 @@ struct LakeCommand: AsyncParsableCommand {
         )
     }
 
-    static func gapLines(_ report: JSONValue) -> [String] {
-        (report.member("gaps")?.arrayValue ?? []).map { gap in
+    static func gapLines(_ gaps: [JSONValue]) -> [String] {
+        gaps.map { gap in
             let rows = gap.member("rows")?.int64Value.map { "\($0)" } ?? "an unknown number of"
             let what =
                 gap.member("table")?.stringValue.map { "\(rows) rows of \($0)" }
@@ -58,21 +58,20 @@ struct LakeCommand: AsyncParsableCommand {
         func run() async throws {
             try await common.perform(watch) { session in
                 let request = APIRequest(.get, "lake", root: APIRequest.ownRoot, about: "the lake")
-                let status = try await session.connection.send(request)
-                try session.show(status) {
+                let answer = try await session.connection.send(request)
+                try session.show(answer) {
+                    let status = answer.read(as: LakeStatus.self)
                     var table = Table([.text("TABLE"), .number("ROWS"), .number("FILES"), .number("BYTES")])
-                    for item in status.member("tables")?.arrayValue ?? [] {
-                        table.append([
-                            item.text("name"), item.digits("rows"), item.digits("files"), item.digits("bytes"),
-                        ])
+                    for item in status.tables {
+                        table.append([item.name, "\(item.rows)", "\(item.files)", "\(item.bytes)"])
                     }
-                    let lag = (status.member("lagMilliseconds")?.integerValue ?? 0) / 100
+                    let lag = status.lagMilliseconds / 100
                     let lines = [
-                        "lake: \(status.text("location")), written by node \(status.digits("writer"))",
+                        "lake: \(status.location), written by node \(status.writer)",
                         "lag: \(lag / 10).\(lag % 10) s",
                     ]
-                    let failure = status.member("failure")?.stringValue.map { ["failure: \($0)"] } ?? []
-                    return (lines + failure + gapLines(status)).map(TerminalText.sanitized)
+                    let failure = status.failure.map { ["failure: \($0)"] } ?? []
+                    return (lines + failure + gapLines(status.gaps)).map(TerminalText.sanitized)
                         + table.lines(fitting: session.terminal.width)
                 }
             }
@@ -107,9 +106,9 @@ struct LakeCommand: AsyncParsableCommand {
 
         func run() async throws {
             try await common.perform { session in
-                let body = JSONValue(members: ["vacuum": .bool(vacuum)])
+                let body = JSONValue(LakeCompactionRequest(vacuum: vacuum))
                 let answer = try await session.connection.send(request("compaction", body))
-                try session.show(answer) { ["files merged: \(answer.digits("mergedFiles"))"] }
+                try session.show(answer) { ["files merged: \(answer.read(as: LakeCompactionResult.self).mergedFiles)"] }
             }
         }
     }
@@ -133,9 +132,9 @@ struct LakeCommand: AsyncParsableCommand {
 
         func run() async throws {
             try await common.perform { session in
-                let body = JSONValue(members: ["processInstanceKeys": .array(keys.map { .string($0.text) })])
+                let body = JSONValue(LakeErasureRequest(keys: keys.map(\.text)))
                 let answer = try await session.connection.send(request("erasure", body))
-                try session.show(answer) { ["rows erased: \(answer.digits("erasedRows"))"] }
+                try session.show(answer) { ["rows erased: \(answer.read(as: LakeErasureResult.self).erasedRows)"] }
             }
         }
     }

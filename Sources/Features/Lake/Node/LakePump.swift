@@ -45,7 +45,7 @@ struct LakePump {
                 let reason = Self.explain(error)
                 (writer, rest, backOff) = (nil, backOff, min(backOff * 2, Self.longestBackOff))
                 note(failure: reason)
-                let report = (error as? DamagedTables).map { LakeComparison.report(isSound: false, $0.reasons) }
+                let report = (error as? DamagedTables).map { JSONValue(LakeVerificationReport(problems: $0.reasons)) }
                 for pending in orders {
                     pending.finish(
                         pending.order.action == .verify ? report.map { .done($0) } ?? .failed(reason) : .failed(reason)
@@ -107,9 +107,10 @@ struct LakePump {
 
     private func compare(_ writer: LakeWriter, to purpose: LakeComparison.Purpose) async throws -> JSONValue {
         defer { service.progress.withLock { $0?.verifying = nil } }
-        return try await LakeComparison.run(writer, reader, on: queue, to: purpose) { day in
+        let report = try await LakeComparison.run(writer, reader, on: queue, to: purpose) { day in
             service.progress.withLock { $0?.verifying = day }
         }
+        return JSONValue(report)
     }
 
     private mutating func inspect(_ writer: LakeWriter) async throws {
@@ -166,7 +167,7 @@ struct LakePump {
     private static func carryOut(_ order: LakeOrder, with writer: LakeWriter) throws -> JSONValue {
         switch order.action {
         case .status, .flush, .pacedFlush, .resume, .verify, .repair: return JSONValue(members: [:])
-        case .erase: return JSONValue(members: ["erasedRows": .int(Int64(try writer.erase(Set(order.keys))))])
+        case .erase: return JSONValue(LakeErasureResult(erasedRows: Int64(try writer.erase(Set(order.keys)))))
         case .compact, .compactAndVacuum:
             var total = 0
             // A file that was restored meanwhile gets another chance.
@@ -177,7 +178,7 @@ struct LakePump {
                 total += count
             }
             if order.action == .compactAndVacuum { try writer.vacuum(keepsRecent: false) }
-            return JSONValue(members: ["mergedFiles": .int(Int64(total))])
+            return JSONValue(LakeCompactionResult(mergedFiles: total))
         }
     }
 

@@ -20,7 +20,7 @@ final class LakeService: NodeService {
         /// The position after the committed events; nil until the lake has been opened.
         var cursor: EventCursor?
         var committedAt: Int64?
-        var tables = JSONValue.array([])
+        var tables: [LakeTableSize] = []
         var gaps: [JSONValue] = []
         /// The day that is being compared with the history.
         var verifying: String?
@@ -150,7 +150,7 @@ final class LakeService: NodeService {
     /// Nil if this node is not the writer.
     private func performHere(_ order: LakeOrder) async -> LakeAnswer? {
         guard isLeading, let known = progress.withLock({ $0 }) else { return nil }
-        guard order.action != .status else { return .done(await status(known)) }
+        guard order.action != .status else { return .done(await status(known).json) }
         let deadline = ContinuousClock.now + order.patience
         guard let pending = orders.withLock({ $0.add(order) }) else {
             return .failed("Too many requests wait for the lake. Run 'thalweg lake status'")
@@ -182,13 +182,17 @@ final class LakeService: NodeService {
         return max(0, settings.now - oldest)
     }
 
-    private func status(_ known: Progress) async -> JSONValue {
-        JSONValue(members: [
-            "location": .string(settings.location), "writer": .int(Int64(clamping: node.node.rawValue)),
-            "lagMilliseconds": .int(await lag(known)), "failure": known.failure.map { .string($0) } ?? .null,
-            "committedAt": known.committedAt.map { .string(DateTime.text($0)) } ?? .null, "tables": known.tables,
-            "gaps": .array(known.gaps), "verifying": known.verifying.map { .string($0) } ?? .null,
-        ])
+    private func status(_ known: Progress) async -> LakeStatus {
+        LakeStatus(
+            location: settings.location,
+            writer: Int64(clamping: node.node.rawValue),
+            lagMilliseconds: await lag(known),
+            failure: known.failure,
+            committedAt: known.committedAt.map { DateTime.text($0) },
+            tables: known.tables,
+            gaps: known.gaps,
+            verifying: known.verifying
+        )
     }
 
     private func watch() async {
@@ -198,14 +202,15 @@ final class LakeService: NodeService {
             var (trouble, ownLag) = (String?.none, Int64?.none)
             switch await perform(LakeOrder(.status)) {
             case .failed(let reason): trouble = reason
-            case .done(let status):
-                if !isMarked, !status["committedAt"].isNull {
+            case .done(let answer):
+                let status = LakeStatus(json: answer)
+                if !isMarked, status.committedAt != nil {
                     isMarked = (try? await queue.run { [marker] in try marker.set() }) != nil
                 }
-                guard isLeading, let lag = status.integer("lagMilliseconds") else { break }
+                guard isLeading else { break }
+                let lag = status.lagMilliseconds
                 ownLag = lag
-                trouble =
-                    status["failure"].stringValue ?? (lag > limit ? "An event has waited for \(lag / 1_000) s" : nil)
+                trouble = status.failure ?? (lag > limit ? "An event has waited for \(lag / 1_000) s" : nil)
             }
             lag.withLock { [ownLag] in $0 = ownLag }
             // The hold has an alarm of its own.

@@ -38,14 +38,13 @@ final class LakeComparison: @unchecked Sendable {
     /// No rows may be waiting for their commit.
     ///
     /// - Parameter progress: gets each day as it is begun.
-    /// - Returns: the report of `lake verify`.
     static func run(
         _ writer: LakeWriter,
         _ reader: EventReader,
         on queue: BlockingQueue,
         to purpose: Purpose,
         progress: (String) -> Void
-    ) async throws -> JSONValue {
+    ) async throws -> LakeVerificationReport {
         var history = try await RetainedHistory(upTo: writer.cursor, reader)
         let comparison = LakeComparison(writer, history.scope, to: purpose)
         var days = Set(writer.tables.values.flatMap { $0.files.values.map(\.day) }).sorted()[...]
@@ -104,7 +103,7 @@ final class LakeComparison: @unchecked Sendable {
         if !actions.isEmpty { try writer.commit("REPAIR", actions) }
     }
 
-    private func finish() throws -> JSONValue {
+    private func finish() throws -> LakeVerificationReport {
         let rebuilt = writer.entry.rebuilding
         let gaps = repairs ? writer.sortedTables.compactMap(gap) : []
         if repairs { try writer.commitRepair(gaps: gaps, purges: findings.values.contains(where: \.needsPurge)) }
@@ -115,26 +114,29 @@ final class LakeComparison: @unchecked Sendable {
         let items = writer.sortedTables.map { log in
             let found = findings[log.folder] ?? TableFindings()
             problems += found.damagedFiles.map { "'\(log.folder)/\($0.path)' is missing or damaged" }
-            return JSONValue(members: [
-                "name": .string(log.folder), "rows": .int(found.rows), "missingRows": .int(found.missing),
-                "extraRows": .int(found.extra), "damagedFiles": .int(Int64(found.damagedFiles.count)),
-            ])
+            return VerifiedLakeTable(
+                name: log.folder,
+                rows: found.rows,
+                missingRows: found.missing,
+                extraRows: found.extra,
+                damagedFiles: found.damagedFiles.count
+            )
         }
         let isSound = rebuilt.isEmpty && findings.values.allSatisfy(\.isSound)
         if !repairs { writer.differs = !isSound }
-        return Self.report(
+        return LakeVerificationReport(
             isSound: isSound,
             isRepaired: repairs && !isSound,
-            problems,
+            comparedFrom: historyStart,
             tables: items,
-            gaps: gaps,
-            from: historyStart
+            problems: problems,
+            gaps: gaps
         )
     }
 
-    /// Null if the history is complete.
-    private var historyStart: JSONValue {
-        scope.expiredUntil.map { .string(DateTime.text($0 == .max ? writer.settings.now : $0.rawValue)) } ?? .null
+    /// Nil if the history is complete.
+    private var historyStart: String? {
+        scope.expiredUntil.map { DateTime.text($0 == .max ? writer.settings.now : $0.rawValue) }
     }
 
     /// The rows that a table has had, and that neither its files nor the history have any more.
@@ -149,21 +151,8 @@ final class LakeComparison: @unchecked Sendable {
         let first = found.damagedFiles.map(\.day).min().flatMap { DateTime.milliseconds("\($0)T00:00:00Z") }
         return JSONValue(members: [
             "table": .string(log.folder), "rows": rows.map { .int($0) } ?? .null,
-            "from": first.map { .string(DateTime.text($0)) } ?? .null, "until": historyStart,
-        ])
-    }
-
-    static func report(
-        isSound: Bool,
-        isRepaired: Bool = false,
-        _ problems: [String],
-        tables: [JSONValue] = [],
-        gaps: [JSONValue] = [],
-        from: JSONValue = .null
-    ) -> JSONValue {
-        JSONValue(members: [
-            "isSound": .bool(isSound), "isRepaired": .bool(isRepaired), "comparedFrom": from, "tables": .array(tables),
-            "problems": .array(problems.map { .string($0) }), "gaps": .array(gaps),
+            "from": first.map { .string(DateTime.text($0)) } ?? .null, 
+            "until": historyStart.map { .string($0) } ?? .null,
         ])
     }
 }

@@ -274,15 +274,15 @@ final class LakeWriter: @unchecked Sendable {
     }
 
     /// The size of each table, for `lake status`.
-    var summary: JSONValue {
-        .array(
-            sortedTables.map { log in
-                JSONValue(members: [
-                    "name": .string(log.folder), "version": .int(log.version), "files": .int(Int64(log.files.count)),
-                    "rows": .int(log.rowCount()),
-                    "bytes": .int(log.files.values.reduce(0) { $0 &+ $1.size }),
-                ])
-            }
-        )
+    var summary: [LakeTableSize] {
+        sortedTables.map { log in
+            LakeTableSize(
+                name: log.folder,
+                version: log.version,
+                files: log.files.count,
+                rows: log.rowCount(),
+                bytes: log.files.values.reduce(0) { $0 &+ $1.size }
+            )
+        }
     }
 }
