@@ -93,9 +93,7 @@ package enum ObjectRoutes {
             "Create a collection, or replace its settings",
             needs: .oneOf([.deleteObject]),
             audit: .resource,
-            takes: lifetime.and([
-                "indexes?": [.name], "keepVersions?": .integer(in: ObjectLimits.versions), "type?": .name,
-            ]),
+            takes: CollectionSettingsRequest.shape,
             query: .inTenant,
             note: "Also needs `CREATE`",
             handler: configure
@@ -260,13 +258,11 @@ package enum ObjectRoutes {
 
     @Sendable
     private static func configure(_ call: Call) async throws -> Response {
-        let body = try call.object(isRequired: false)
+        let body = try call.message(CollectionSettingsRequest.self, isRequired: false)
         var row = CollectionRecord.blank
         (row.name, row.tenantID) = (try collectionName(call), try tenantID(call))
-        row.indexes = try body.strings("indexes", limit: ObjectLimits.indexes) ?? []
-        row.keepVersions = try body.integer("keepVersions", in: ObjectLimits.versions) ?? row.keepVersions
-        row.timeToLive = try body.integer("timeToLive", in: ObjectLimits.timeToLive)
-        row.type = try body.string("type")
+        (row.indexes, row.keepVersions) = (body.indexes ?? [], body.keepVersions ?? row.keepVersions)
+        (row.timeToLive, row.type) = (body.timeToLive, body.type)
         try call.authorize(.createObject, on: row.name, tenantID: row.tenantID)
         return try await call.perform(Command(SaveCollection(row)))
     }

@@ -1,7 +1,6 @@
 import Basics
 import Gateway
 import HTTPAPI
-import JSON
 import Node
 import Objects
 import StateMachine
@@ -9,7 +8,6 @@ import StateMachine
 /// Watching and operating `--object-store`.
 enum ObjectStoreRoutes {
     private static let path = "/thalweg/v1/object-store"
-    private static let batch: Shape = ["objects bytes": .integer, "failures": [.text], "next": .key.orNull]
     private static let note = "Does one batch; repeat it with `next` as `after` until that is null"
 
     static let routes: [Route] = [
@@ -18,10 +16,7 @@ enum ObjectStoreRoutes {
             path,
             "Show where large objects are, and which clusters use the store",
             needs: .cluster(.readSystem),
-            gives: [
-                "location failure": .text.orNull, "objectsInStore objectsOnNodes": .integer, "hasMoreObjects": .boolean,
-                "clusters": [["id": .text, "isThis": .boolean, "sweptAt": .date, "unneededChunks": .integer]],
-            ],
+            gives: ObjectStoreStatus.shape,
             handler: status
         ),
         Route(
@@ -30,11 +25,11 @@ enum ObjectStoreRoutes {
             "Move the content of large objects to the store, or back to the nodes",
             needs: .cluster(.updateSystem),
             audit: .cluster.action("MOVE"),
-            takes: ["toNodes?": .boolean, "after?": .key],
-            gives: batch,
+            takes: ObjectMoveRequest.shape,
+            gives: ObjectBatchResult.shape,
             note: note
         ) { call in
-            let toNodes = try call.object(isRequired: false).bool("toNodes") ?? false
+            let body = try call.message(ObjectMoveRequest.self, isRequired: false)
             guard try blobs(of: call).store.bucket != nil else {
                 throw Problem(
                     status: 409,
@@ -42,7 +37,7 @@ enum ObjectStoreRoutes {
                     detail: "This node has no --object-store. Add it first"
                 )
             }
-            return try await respond(to: call) { try await $0.move(toBucket: !toNodes) }
+            return try await respond(to: body.batch, call) { try await $0.move(toBucket: !body.toNodes) }
         },
         Route(
             .POST,
@@ -50,10 +45,13 @@ enum ObjectStoreRoutes {
             "Read and check the content of the objects in the store",
             needs: .cluster(.updateSystem),
             audit: .cluster.action("VERIFY"),
-            takes: ["after?": .key],
-            gives: batch,
+            takes: ObjectBatchRequest.shape,
+            gives: ObjectBatchResult.shape,
             note: note
-        ) { call in try await respond(to: call) { try await $0.verify() } },
+        ) { call in
+            let body = try call.message(ObjectBatchRequest.self, isRequired: false)
+            return try await respond(to: body, call) { try await $0.verify() }
+        },
         Route(
             .DELETE,
             path + "/clusters/{id}",
@@ -69,18 +67,17 @@ enum ObjectStoreRoutes {
         return blobs
     }
 
-    private static func respond(to call: Call, _ work: (inout BlobBatch) async throws -> Void) async throws -> Response
-    {
-        var batch = BlobBatch(try blobs(of: call), after: try call.object(isRequired: false).key("after"))
+    private static func respond(
+        to body: ObjectBatchRequest,
+        _ call: Call,
+        _ work: (inout BlobBatch) async throws -> Void
+    ) async throws -> Response {
+        var batch = BlobBatch(try blobs(of: call), after: body.after)
         let reservations = try call.reserveTransfer(size: nil)
         defer { withExtendedLifetime(reservations) {} }
         try await Problem.ofBlobs { try await work(&batch) }
-        return .json(
-            JSONValue(members: [
-                "objects": .int(Int64(batch.objects)), "bytes": .int(Int64(batch.bytes)),
-                "failures": .array(batch.failures.map { .string($0) }),
-                "next": batch.cursor.map { .string("\($0)") } ?? .null,
-            ])
+        return .message(
+            ObjectBatchResult(objects: batch.objects, bytes: batch.bytes, failures: batch.failures, next: batch.cursor)
         )
     }
 
@@ -89,31 +86,30 @@ enum ObjectStoreRoutes {
         let store = try blobs(of: call).store
         let inStore = try await store.count(isInBucket: true, .linearizable)
         let onNodes = try await store.count(isInBucket: false, .linearizable)
-        var (clusters, failure) = ([JSONValue](), JSONValue.null)
+        var status = ObjectStoreStatus(
+            location: store.bucket?.location,
+            objectsInStore: Int(inStore.totalItems),
+            objectsOnNodes: Int(onNodes.totalItems),
+            hasMoreObjects: inStore.hasMoreTotalItems || onNodes.hasMoreTotalItems
+        )
         do {
             try await store.check()
-            clusters =
+            status.clusters =
                 try await store.bucket?.perform { [own = store.cluster] bucket in
                     try bucket.clusters().map { name in
                         let ledger = try bucket.ledger(of: name)
-                        return JSONValue(members: [
-                            "id": .string(name), "isThis": .bool(name == own),
-                            "sweptAt": .string(DateTime.text(ledger.sweptAt.rawValue)),
-                            "unneededChunks": .int(Int64(ledger.count)),
-                        ])
+                        return ObjectStoreUser(
+                            id: name,
+                            isThis: name == own,
+                            sweptAt: DateTime.text(ledger.sweptAt.rawValue),
+                            unneededChunks: ledger.count
+                        )
                     }
                 } ?? []
         } catch let error as BlobFailure {
-            failure = .string(error.description)
+            status.failure = error.description
         }
-        return .json(
-            JSONValue(members: [
-                "location": store.bucket.map { .string($0.location) } ?? .null, "failure": failure,
-                "objectsInStore": .int(Int64(inStore.totalItems)), "objectsOnNodes": .int(Int64(onNodes.totalItems)),
-                "hasMoreObjects": .bool(inStore.hasMoreTotalItems || onNodes.hasMoreTotalItems),
-                "clusters": .array(clusters),
-            ])
-        )
+        return .message(status)
     }
 
     @Sendable

@@ -205,11 +205,13 @@ extension ObjectsCommand {
 
         func run() async throws {
             try await self.common.perform { session in
-                var body = JSONFields()
-                body.set("indexes", toAny: self.index)
-                body["keepVersions"] = self.keepVersions.map { .integer($0) }
-                body["timeToLive"] = self.timeToLive.map { .int($0.milliseconds) }
-                body["type"] = self.type.map { .string($0) }
+                let given = CollectionSettingsRequest(
+                    indexes: self.index.isEmpty ? nil : self.index,
+                    keepVersions: self.keepVersions.map { Int64($0) },
+                    timeToLive: self.timeToLive?.milliseconds,
+                    type: self.type
+                )
+                var body = JSONFields(given)
                 let address = ObjectAddress(collection: self.collection, tenantID: session.connection.tenant)
                 let settings = [
                     ("index", "indexes"), ("keep-versions", "keepVersions"), ("time-to-live", "timeToLive"),

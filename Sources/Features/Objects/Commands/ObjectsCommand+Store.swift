@@ -14,41 +14,44 @@ extension ObjectsCommand {
         )
 
         /// Repeats a request until it has gone through all objects.
-        fileprivate static func work(_ action: String, _ body: JSONObject, verb: String, in session: Session)
-            async throws
-        {
-            let totals = Mutex((objects: Int64(0), bytes: Int64(0)))
+        fileprivate static func work(
+            _ action: String,
+            verb: String,
+            in session: Session,
+            body: (ObjectBatchRequest) -> JSONValue
+        ) async throws {
+            let totals = Mutex((objects: 0, bytes: 0))
             let summary: @Sendable () -> String = {
-                totals.withLock { "\(verb) \($0.objects) objects, \(TerminalText.grouped(Int($0.bytes))) bytes" }
+                totals.withLock { "\(verb) \($0.objects) objects, \(TerminalText.grouped($0.bytes)) bytes" }
             }
-            var (body, failures) = (body, [JSONValue]())
+            var (position, failures) = (ObjectBatchRequest(), [String]())
             try await session.withProgress(summary) {
                 while true {
                     let request = APIRequest(
                         method: .post,
                         root: APIRequest.ownRoot,
                         path: "/object-store/\(action)",
-                        body: .json(.object(body)),
+                        body: .json(body(position)),
                         // A batch has at least one whole object.
                         timeout: .seconds(7_200),
                         isForAllTenants: true,
                         subject: "the object store"
                     )
-                    let batch = try await session.connection.send(request)
+                    let batch = try await session.connection.send(request).read(as: ObjectBatchResult.self)
                     totals.withLock {
-                        $0.objects += batch.member("objects")?.int64Value ?? 0
-                        $0.bytes += batch.member("bytes")?.int64Value ?? 0
+                        $0.objects += batch.objects
+                        $0.bytes += batch.bytes
                     }
-                    failures += batch.member("failures")?.arrayValue ?? []
-                    guard let next = batch.member("next")?.stringValue else { return }
-                    body.set("after", .string(next))
+                    failures += batch.failures
+                    guard let next = batch.next else { return }
+                    position.after = next
                 }
             }
             let (objects, bytes) = totals.withLock { $0 }
             let report = JSONValue(members: [
-                "objects": .int(objects), "bytes": .int(bytes), "failures": .array(failures),
+                "objects": .integer(objects), "bytes": .integer(bytes), "failures": .array(failures.map { .string($0) }),
             ])
-            try session.show(report) { [summary()] + failures.compactMap(\.stringValue).map(TerminalText.sanitized) }
+            try session.show(report) { [summary()] + failures.map(TerminalText.sanitized) }
             guard failures.isEmpty else {
                 throw ClientFailure.refused("some objects have lost content; put them again, or delete them")
             }
@@ -70,23 +73,23 @@ extension ObjectsCommand.Store {
         func run() async throws {
             try await common.perform(watch) { session in
                 let request = APIRequest(.get, "object-store", root: APIRequest.ownRoot, about: "the object store")
-                let status = try await session.connection.send(request)
-                try session.show(status) {
+                let answer = try await session.connection.send(request)
+                try session.show(answer) {
+                    let status = answer.read(as: ObjectStoreStatus.self)
                     var table = Table([.text("CLUSTER"), .text("LAST SWEEP"), .number("UNNEEDED CHUNKS")])
-                    let clusters = status.member("clusters")?.arrayValue ?? []
-                    for item in clusters {
-                        let mark = item.member("isThis")?.boolValue == true ? " (this one)" : ""
-                        table.append([item.text("id") + mark, item.text("sweptAt"), item.digits("unneededChunks")])
+                    for item in status.clusters {
+                        let mark = item.isThis ? " (this one)" : ""
+                        table.append([item.id + mark, item.sweptAt, "\(item.unneededChunks)"])
                     }
-                    let bound = status.member("hasMoreObjects")?.boolValue == true ? "at least " : ""
+                    let bound = status.hasMoreObjects ? "at least " : ""
                     let lines = [
-                        "store: \(status.member("location")?.stringValue ?? "none")",
-                        "large objects: \(bound)\(status.digits("objectsInStore")) in the store, "
-                            + "\(bound)\(status.digits("objectsOnNodes")) on the nodes",
+                        "store: \(status.location ?? "none")",
+                        "large objects: \(bound)\(status.objectsInStore) in the store, "
+                            + "\(bound)\(status.objectsOnNodes) on the nodes",
                     ]
-                    let failure = status.member("failure")?.stringValue.map { ["failure: \($0)"] } ?? []
+                    let failure = status.failure.map { ["failure: \($0)"] } ?? []
                     return (lines + failure).map(TerminalText.sanitized)
-                        + (clusters.isEmpty ? [] : table.lines(fitting: session.terminal.width))
+                        + (status.clusters.isEmpty ? [] : table.lines(fitting: session.terminal.width))
                 }
             }
         }
@@ -110,9 +113,11 @@ extension ObjectsCommand.Store {
         @OptionGroup var common: CommonOptions
 
         func run() async throws {
-            var body = JSONObject()
-            body.set("toNodes", .bool(toNodes))
-            try await common.perform { [body] in try await work("move", body, verb: "moved", in: $0) }
+            try await common.perform { session in
+                try await work("move", verb: "moved", in: session) {
+                    JSONValue(ObjectMoveRequest(toNodes: toNodes, batch: $0))
+                }
+            }
         }
     }
 
@@ -126,7 +131,9 @@ extension ObjectsCommand.Store {
         @OptionGroup var common: CommonOptions
 
         func run() async throws {
-            try await common.perform { try await work("verification", JSONObject(), verb: "verified", in: $0) }
+            try await common.perform { session in
+                try await work("verification", verb: "verified", in: session) { JSONValue($0) }
+            }
         }
     }
 
