@@ -1,7 +1,6 @@
 import Basics
 import HTTPAPI
 import Identity
-import JSON
 import StateMachine
 
 enum AuditRoutes {
@@ -14,7 +13,7 @@ enum AuditRoutes {
             "/thalweg/v1/audit/verification",
             "Follow the chains of the audit log",
             needs: .administrator,
-            gives: ["items": [["trail hash": .text, "firstSequence lastSequence": .integer, "fault": .text.orNull]]],
+            gives: ItemList<VerifiedAuditTrail>.shape,
             handler: verify
         ),
     ]
@@ -22,7 +21,7 @@ enum AuditRoutes {
     /// Follows each trail's chain in this node's copy, or in that of a node that has one.
     @Sendable
     private static func verify(_ call: Call) async throws -> Response {
-        var trails: [JSONValue] = []
+        var trails: [VerifiedAuditTrail] = []
         for trail in AuditTrail.allCases {
             var chain = AuditVerification()
             let filter = SearchFilter.compare(
@@ -40,13 +39,15 @@ enum AuditRoutes {
                 for row in rows { chain.add(row) }
             }
             trails.append(
-                JSONValue(members: [
-                    "trail": .string(trail.rawValue), "firstSequence": .int(chain.first),
-                    "lastSequence": .int(chain.last), "hash": .string(chain.head),
-                    "fault": chain.fault.map { .string($0) } ?? .null,
-                ])
+                VerifiedAuditTrail(
+                    trail: trail.rawValue,
+                    firstSequence: chain.first,
+                    lastSequence: chain.last,
+                    hash: chain.head,
+                    fault: chain.fault
+                )
             )
         }
-        return .bytes(JSONValue(members: ["items": .array(trails)]).serialized(), contentType: "application/json")
+        return .message(ItemList(trails))
     }
 }

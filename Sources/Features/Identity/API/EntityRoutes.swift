@@ -30,9 +30,7 @@ enum EntityRoutes {
             "Set a tenant's quota; what is left out has no limit",
             needs: .oneOf([EntityKind.tenant.permission("UPDATE")]),
             audit: .identity(.tenant),
-            takes: [
-                "requestsPerSecond?": .integer(in: 1...10_000_000), "runningInstances? storedBytes?": .integer(from: 1),
-            ],
+            takes: QuotaRequest.shape,
             handler: setQuota
         ),
         Route(
@@ -41,10 +39,7 @@ enum EntityRoutes {
             "Get a tenant's quota, and what it uses",
             needs: .oneOf([EntityKind.tenant.permission("READ")]),
             audit: .identity(.tenant),
-            gives: [
-                "tenantId": .text, "requestsPerSecond runningInstances storedBytes": .integer.orNull,
-                "usage": .anyOf([["runningInstances storedBytes": .integer], .null]),
-            ],
+            gives: QuotaReport.shape,
             handler: quota
         ),
     ]
@@ -191,16 +186,15 @@ enum EntityRoutes {
     private static func quota(_ call: Call) async throws -> Response {
         let tenant = try await Self.existing(EntityID(.tenant, call.segments[3]), call)
         let (limits, usage) = (tenant.quota, await call.usage.usage(of: tenant.entity.name))
-        func value(_ limit: Int64?) -> JSONValue { limit.map { .int($0) } ?? .null }
-        let used = usage.map {
-            JSONValue(members: ["runningInstances": .int($0.runningInstances), "storedBytes": .int($0.storedBytes)])
-        }
-        let quota = JSONValue(members: [
-            "tenantId": .string(tenant.entity.name), "requestsPerSecond": value(limits?.requestsPerSecond),
-            "runningInstances": value(limits?.runningInstances), "storedBytes": value(limits?.storedBytes),
-            "usage": used ?? .null,
-        ])
-        return .bytes(quota.serialized(), contentType: "application/json")
+        return .message(
+            QuotaReport(
+                tenantID: tenant.entity.name,
+                requestsPerSecond: limits?.requestsPerSecond,
+                runningInstances: limits?.runningInstances,
+                storedBytes: limits?.storedBytes,
+                usage: usage.map { UsedQuota(runningInstances: $0.runningInstances, storedBytes: $0.storedBytes) }
+            )
+        )
     }
 
     // MARK: Changes
@@ -242,11 +236,11 @@ enum EntityRoutes {
 
     @Sendable
     private static func setQuota(_ call: Call) async throws -> Response {
-        let body = try call.object()
+        let body = try call.message(QuotaRequest.self)
         let quota = TenantQuota(
-            requestsPerSecond: try body.integer("requestsPerSecond", in: Int64(1)...10_000_000),
-            runningInstances: try body.integer("runningInstances", in: 1...Int64.max),
-            storedBytes: try body.integer("storedBytes", in: 1...Int64.max)
+            requestsPerSecond: body.requestsPerSecond,
+            runningInstances: body.runningInstances,
+            storedBytes: body.storedBytes
         )
         return try await call.change(.setQuota(tenantID: call.segments[3], quota))
     }

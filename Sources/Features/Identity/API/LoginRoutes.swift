@@ -9,7 +9,6 @@ import StateMachine
 /// The first administrator, API tokens, and sessions of browsers.
 enum LoginRoutes {
     private static let sessionSeconds: Int64 = 12 * 3_600
-    private static let longestTokenSeconds: Int64 = 100 * 365 * 86_400
 
     static let routes: [Route] = [
         Route(
@@ -42,7 +41,7 @@ enum LoginRoutes {
             "Log a browser in; the answer sets a cookie",
             needs: .open,
             audit: .session.action("CREATE"),
-            takes: ["username password": .name],
+            takes: PasswordLoginRequest.shape,
             handler: logIn
         ),
         Route(
@@ -60,7 +59,7 @@ enum LoginRoutes {
             "Create an API token, which is shown only here",
             needs: .login,
             audit: .user.action("CREATE"),
-            takes: ["username? name?": .text, "expiresInSeconds?": .integer(from: 1)],
+            takes: APITokenRequest.shape,
             gives: .item(newTokenView),
             status: 201,
             note: "Needs your password, or `UPDATE` on the `USER`",
@@ -72,7 +71,7 @@ enum LoginRoutes {
             "Create a token for ten minutes that can call only some operations",
             needs: .login,
             audit: .session.action("CREATE"),
-            takes: ["name?": .text, "operations": [.text]],
+            takes: ScopedTokenRequest.shape,
             gives: .item(newTokenView),
             status: 201,
             handler: createScopedToken
@@ -191,12 +190,12 @@ enum LoginRoutes {
 
     @Sendable
     private static func createToken(_ call: Call) async throws -> Response {
-        let body = try call.object(isRequired: false)
-        let username = try body.string("username") ?? call.login?.proof.username ?? body.requiredString("username")
+        let object = try call.object(isRequired: false)
+        let body = try APITokenRequest(request: object)
+        let username = try body.username ?? call.login?.proof.username ?? object.requiredString("username")
         try call.authorize(account: username)
-        let seconds = try body.integer("expiresInSeconds", in: 1...Self.longestTokenSeconds)
-        var (token, record) = try await Self.draw(for: username, seconds: seconds, call)
-        record.title = try body.string("name")
+        var (token, record) = try await Self.draw(for: username, seconds: body.seconds, call)
+        record.title = body.name
         var checked: [UInt8] = []
         if case .password(username, let hash)? = call.login?.proof { checked = hash }
         return try await call.change(.issue(record, passwordHash: checked)) { _ in
@@ -213,13 +212,10 @@ enum LoginRoutes {
             let detail = "A scoped token needs a login with a password, an API token or a session"
             throw Problem(status: 409, title: "INVALID_STATE", detail: detail)
         }
-        let body = try call.object()
-        guard let operations = try body.strings("operations", limit: TokenScope.operationLimit) else {
-            throw Problem.invalid("The field 'operations' is required")
-        }
-        let scope = try TokenScope(operations: operations, parentID: parent?.tokenID)
+        let body = try call.message(ScopedTokenRequest.self)
+        let scope = try TokenScope(operations: body.operations, parentID: parent?.tokenID)
         var (token, record) = try await Self.draw(for: username, seconds: TokenScope.seconds, scope: scope, call)
-        (record.title, record.claims) = (try body.string("name"), parent?.claims)
+        (record.title, record.claims) = (body.name, parent?.claims)
         return try await call.change(.issue(record, passwordHash: [])) { _ in
             .item(ViewRow(values: Self.row(record).values + [.text(token)]), Self.newTokenView, status: 201)
         }
@@ -243,11 +239,10 @@ enum LoginRoutes {
         guard let gate = call.gatekeeper else {
             throw Problem(status: 409, title: "INVALID_STATE", detail: "This server has no login; --auth turns it on")
         }
-        let body = try call.object()
-        let (username, password) = (try body.requiredString("username"), try body.requiredString("password"))
+        let body = try call.message(PasswordLoginRequest.self)
         let proof = try await gate.proof(
-            username: username,
-            password: Array(password.utf8),
+            username: body.username,
+            password: Array(body.password.utf8),
             call,
             call.identityRegistry()
         )
@@ -259,7 +254,7 @@ enum LoginRoutes {
         guard case .password(_, let hash) = proof else {
             throw Problem.unauthorized("The user name or password is wrong")
         }
-        return try await Self.beginSession(of: username, passwordHash: hash, call)
+        return try await Self.beginSession(of: body.username, passwordHash: hash, call)
     }
 
     /// - Parameter claims: of a user of the identity provider or the directory, who has no password here.

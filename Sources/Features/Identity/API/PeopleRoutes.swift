@@ -2,7 +2,6 @@ import Authentication
 import Basics
 import HTTPAPI
 import Identity
-import JSON
 import StateMachine
 
 /// What the cluster knows of one person, however they log in.
@@ -16,11 +15,7 @@ enum PeopleRoutes {
             "Get a person's groups, roles and tenants, and where each comes from",
             needs: .administrator,
             audit: .user,
-            gives: [
-                "username actorId": .text, "source": .words(["LOCAL", "DIRECTORY", "PROVIDER"]),
-                "stableId entry displayName email note": .text.orNull, "formerNames": [.text],
-                "memberships": [["kind id": .text, "from": [.text]]],
-            ],
+            gives: ExplainedPerson.shape,
             note: "The name is as at a login, or begins with `ldap:` or `oidc:`. The directory is asked now",
             handler: explain
         ),
@@ -57,14 +52,14 @@ enum PeopleRoutes {
         if let directory, local?.passwordHash.isEmpty != false, !typed.hasPrefix("oidc:") {
             let (outcome, user) = await directory.explain(String(typed.trimmingPrefix(DirectoryLogin.realm + ":")))
             switch outcome {
-            case .right(let claims): return .json(Explanation(claims, user, registry).json)
+            case .right(let claims): return .message(Explanation(claims, user, registry).message)
             case .wrong(let reason, _): refusal = reason
             case .unavailable(let reason) where local == nil:
                 throw Problem(status: 503, title: "UNAVAILABLE", detail: "The directory cannot be used: \(reason)")
             case .unavailable, .throttled: break
             }
         }
-        if let local { return .json(Explanation(local, registry).json) }
+        if let local { return .message(Explanation(local, registry).message) }
         let known = registry.present.last { $0.realm != DirectoryLogin.realm && [$0.name, $0.subject].contains(typed) }
         guard let known else {
             let more = refusal.map { ". The directory refuses the name: \($0)" } ?? ""
@@ -72,36 +67,35 @@ enum PeopleRoutes {
         }
         let sessions = registry.tokens.filter { $0.username == known.subject }.compactMap(\.claims)
         let claims = sessions.compactMap { call.gatekeeper?.settings.signOn?.claims(ofSession: $0) }
-        return .json(Explanation(known, claims.last { $0.stableID == known.stableID }, registry).json)
+        return .message(Explanation(known, claims.last { $0.stableID == known.stableID }, registry).message)
     }
 }
 
 /// A person's memberships, each with its causes.
 private struct Explanation {
     private let registry: IdentityRegistry
-    private var fields: [String: String] = [:]
-    private var formerNames: [String] = []
+    private var person: ExplainedPerson
     private var roots: [EntityID] = []
     private var causes: [EntityID: [String]] = [:]
 
     init(_ user: EntityRecord, _ registry: IdentityRegistry) {
         self.registry = registry
-        self.fields = ["source": "LOCAL", "username": user.entity.name, "actorId": user.entity.name]
-        self.fields["displayName"] = user.title
-        self.fields["email"] = user.email
-        if user.passwordHash.isEmpty { self.fields["note"] = "This user has no password, and logs in with tokens." }
+        self.person = ExplainedPerson(username: user.entity.name, actorID: user.entity.name, source: "LOCAL")
+        self.person.displayName = user.title
+        self.person.email = user.email
+        if user.passwordHash.isEmpty { self.person.note = "This user has no password, and logs in with tokens." }
         self.roots = [user.entity]
     }
 
     init(_ claims: ProviderClaims, _ user: DirectoryUser?, _ registry: IdentityRegistry) {
         self.registry = registry
-        self.fields = ["source": "DIRECTORY", "username": claims.name, "actorId": claims.subject]
-        self.fields["displayName"] = claims.displayName
-        self.fields["email"] = claims.email
-        self.fields["stableId"] = claims.stableID
-        self.fields["entry"] = user?.entry
-        if registry.hides(claims) { self.fields["note"] = "A local user has this name, so this one cannot log in." }
-        self.formerNames = claims.stableID.flatMap(registry.person)?.formerNames ?? []
+        self.person = ExplainedPerson(username: claims.name, actorID: claims.subject, source: "DIRECTORY")
+        self.person.displayName = claims.displayName
+        self.person.email = claims.email
+        self.person.stableID = claims.stableID
+        self.person.entry = user?.entry
+        if registry.hides(claims) { self.person.note = "A local user has this name, so this one cannot log in." }
+        self.person.formerNames = claims.stableID.flatMap(registry.person)?.formerNames ?? []
         self.roots = registry.roots(of: claims)
         for root in self.roots where root.kind == .group {
             self.causes[root] = (user?.groups ?? []).filter { $0.name.lowercased() == root.name.lowercased() }
@@ -112,29 +106,26 @@ private struct Explanation {
     /// - Parameter claims: of their newest session.
     init(_ row: PersonRecord, _ claims: ProviderClaims?, _ registry: IdentityRegistry) {
         self.registry = registry
-        self.fields = ["source": "PROVIDER", "username": row.name, "actorId": row.subject, "stableId": row.stableID]
-        self.fields["displayName"] = row.displayName
-        self.fields["email"] = row.email
-        self.fields["note"] =
+        self.person = ExplainedPerson(username: row.name, actorID: row.subject, source: "PROVIDER")
+        self.person.stableID = row.stableID
+        self.person.displayName = row.displayName
+        self.person.email = row.email
+        self.person.note =
             claims == nil
             ? "These are the groups of the last token. Mapping rules are shown only during a console session."
             : "These are the claims of the newest console session."
-        self.formerNames = row.formerNames
+        self.person.formerNames = row.formerNames
         self.roots = claims.map(registry.roots) ?? row.groups.map { EntityID(.group, $0) }
         for root in self.roots where root.kind == .group { self.causes[root] = ["the provider's claim of groups"] }
     }
 
-    var json: JSONValue {
-        var object = JSONObject()
-        for name in ["username", "actorId", "source", "stableId", "entry", "displayName", "email", "note"] {
-            object.set(name, self.fields[name].map { .string($0) } ?? .null)
-        }
-        object.set("formerNames", .array(self.formerNames.map { .string($0) }))
-        object.set("memberships", .array(self.memberships))
-        return .object(object)
+    var message: ExplainedPerson {
+        var person = self.person
+        person.memberships = self.memberships
+        return person
     }
 
-    private var memberships: [JSONValue] {
+    private var memberships: [ExplainedMembership] {
         let all = self.registry.closure(of: self.roots)
         var causes = self.causes
         for id in all {
@@ -146,9 +137,6 @@ private struct Explanation {
         let sorted = all.filter { $0.kind != .user }.sorted {
             ($0.kind.rawValue, $0.name) < ($1.kind.rawValue, $1.name)
         }
-        return sorted.map { id in
-            let from = JSONValue.array((causes[id] ?? []).map { .string($0) })
-            return JSONValue(members: ["kind": .string(id.kind.word), "id": .string(id.name), "from": from])
-        }
+        return sorted.map { ExplainedMembership(kind: $0.kind.word, id: $0.name, causes: causes[$0] ?? []) }
     }
 }

@@ -3,7 +3,6 @@ import Basics
 import Gateway
 import HTTPAPI
 import Identity
-import JSON
 import StateMachine
 
 /// Single sign-on. The provider sends the browser back to the console, which forwards the code. So both requests come
@@ -20,15 +19,12 @@ enum SignOnRoutes {
             path,
             "Get whether the console offers single sign-on, and whether the first administrator is missing",
             needs: .open,
-            gives: ["isEnabled needsAdministrator": .boolean]
+            gives: SignOnOffer.shape
         ) { call in
             let isSetUp =
                 call.gatekeeper == nil || call.services[(any IdentityGateway).self]?.lastKnown.isSetUp != false
-            return Response.json(
-                JSONValue(members: [
-                    "isEnabled": .bool(call.gatekeeper?.settings.signOn != nil), "needsAdministrator": .bool(!isSetUp),
-                ])
-            )
+            let isEnabled = call.gatekeeper?.settings.signOn != nil
+            return .message(SignOnOffer(isEnabled: isEnabled, needsAdministrator: !isSetUp))
         },
         Route(
             .POST,
@@ -37,7 +33,7 @@ enum SignOnRoutes {
             needs: .open,
             audit: .session.readOnly,
             body: .ignored,
-            gives: ["url state": .text],
+            gives: SignOnRedirect.shape,
             handler: begin
         ),
         Route(
@@ -46,7 +42,7 @@ enum SignOnRoutes {
             "Log a browser in with the identity provider's code; the answer sets a cookie",
             needs: .open,
             audit: .session.action("CREATE"),
-            takes: ["code state": .name],
+            takes: SignOnCompletion.shape,
             handler: complete
         ),
     ]
@@ -56,7 +52,7 @@ enum SignOnRoutes {
         let (signOn, redirectURI) = try Self.admit(call)
         let attempt = SingleSignOn.Attempt(secret: SecretHash.randomText(bytes: 32), redirectURI: redirectURI)
         let url = try await signOn.authorizationURL(for: attempt)
-        var response = Response.json(JSONValue(members: ["url": .string(url), "state": .string(attempt.state)]))
+        var response = Response.message(SignOnRedirect(url: url, state: attempt.state))
         let name = Self.cookieName(attempt.state)
         response.fields.append(call.cookie(name, attempt.secret, path: Self.path, seconds: Self.attemptSeconds))
         return response
@@ -64,18 +60,17 @@ enum SignOnRoutes {
 
     @Sendable
     private static func complete(_ call: Call) async throws -> Response {
-        let body = try call.object()
-        let (code, state) = (try body.requiredString("code"), try body.requiredString("state"))
+        let body = try call.message(SignOnCompletion.self)
         let (signOn, redirectURI) = try Self.admit(call)
-        let secret = call.request.cookie(Self.cookieName(state)) ?? ""
+        let secret = call.request.cookie(Self.cookieName(body.state)) ?? ""
         let attempt = SingleSignOn.Attempt(secret: secret, redirectURI: redirectURI)
-        guard !secret.isEmpty, SecretHash.areEqual(attempt.state, state) else {
+        guard !secret.isEmpty, SecretHash.areEqual(attempt.state, body.state) else {
             throw Problem.unauthorized("This login has expired, or was begun in another browser. Log in again")
         }
         let user: (claims: ProviderClaims, text: String)
         var name: String?
         do {
-            user = try await signOn.redeem(code, of: attempt)
+            user = try await signOn.redeem(body.code, of: attempt)
             name = user.claims.name
             if let reason = try await call.identityRegistry().omission(in: user.claims) {
                 throw SingleSignOn.rejected(reason)

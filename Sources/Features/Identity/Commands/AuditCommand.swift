@@ -103,11 +103,9 @@ struct AuditCommand: AsyncParsableCommand, Noun {
                 let answer = try await session.withProgress({ "checking" }) {
                     try await session.connection.send(request)
                 }
-                let trails = answer.member("items")?.arrayValue ?? []
+                let trails = answer.items(as: VerifiedAuditTrail.self)
                 try session.show(answer) { trails.flatMap(Self.lines) }
-                var faults = trails.filter { $0.member("fault") != nil }.map {
-                    "\($0.text("trail")): \($0.text("fault"))"
-                }
+                var faults = trails.compactMap { item in item.fault.map { "\(item.trail): \($0)" } }
                 for anchor in self.anchor {
                     let hash = anchor.filter { !$0.isWhitespace }.lowercased()
                     guard hash.utf8.count == 64, hash.allSatisfy(\.isHexDigit) else {
@@ -132,14 +130,12 @@ struct AuditCommand: AsyncParsableCommand, Noun {
             }
         }
 
-        private static func lines(_ trail: JSONValue) -> [String] {
-            let (name, last) = (trail.text("trail").lowercased(), trail.digits("lastSequence"))
-            guard trail.member("fault") == nil else { return ["\(name): BROKEN"] }
-            guard last != "0" else { return ["\(name): no entries"] }
-            return [
-                "\(name): entries \(trail.digits("firstSequence")) to \(last) are intact", "  \(trail.text("hash"))",
-            ]
-            .map { TerminalText.sanitized($0) }
+        private static func lines(_ item: VerifiedAuditTrail) -> [String] {
+            let name = item.trail.lowercased()
+            guard item.fault == nil else { return ["\(name): BROKEN"] }
+            guard item.lastSequence != 0 else { return ["\(name): no entries"] }
+            return ["\(name): entries \(item.firstSequence) to \(item.lastSequence) are intact", "  \(item.hash)"]
+                .map { TerminalText.sanitized($0) }
         }
     }
 }

@@ -137,14 +137,15 @@ struct TenantsCommand: AsyncParsableCommand, EntityFamily {
                     try await session.connection.send(request(.put, body))
                     quota = try await session.connection.send(request(.get, nil))
                 }
-                func line(_ title: String, _ name: String) -> String {
-                    let (limit, used) = (quota.digits(name), quota.member("usage")?.digits(name) ?? "")
-                    return "\(title): \(limit.isEmpty ? "no limit" : limit)" + (used.isEmpty ? "" : " (now \(used))")
+                func line(_ title: String, _ limit: Int64?, used: Int64? = nil) -> String {
+                    "\(title): \(limit?.description ?? "no limit")" + (used.map { " (now \($0))" } ?? "")
                 }
                 try session.show(quota) {
-                    [
-                        line("requests a second on each node", "requestsPerSecond"),
-                        line("running instances", "runningInstances"), line("stored bytes", "storedBytes"),
+                    let report = quota.read(as: QuotaReport.self)
+                    return [
+                        line("requests a second on each node", report.requestsPerSecond),
+                        line("running instances", report.runningInstances, used: report.usage?.runningInstances),
+                        line("stored bytes", report.storedBytes, used: report.usage?.storedBytes),
                     ]
                 }
             }

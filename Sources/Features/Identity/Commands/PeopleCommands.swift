@@ -24,28 +24,27 @@ struct ExplainUserCommand: AsyncParsableCommand {
     func run() async throws {
         let request = APIRequest(.get, "people", self.name, root: APIRequest.ownRoot, about: "user \(self.name)")
         try await self.common.perform { session in
-            let person = try await session.connection.send(request)
-            try session.show(person) { Self.lines(of: person).map { TerminalText.sanitized($0) } }
+            let answer = try await session.connection.send(request)
+            try session.show(answer) {
+                Self.lines(of: answer.read(as: ExplainedPerson.self)).map { TerminalText.sanitized($0) }
+            }
         }
     }
 
-    private static func lines(of person: JSONValue) -> [String] {
-        func list(_ name: String, of value: JSONValue) -> String {
-            (value.member(name)?.arrayValue ?? []).compactMap(\.stringValue).joined(separator: "; ")
-        }
-        var lines = ["\(person.text("actorId")) (\(person.text("source").lowercased()))"]
-        for (label, field) in [("name", "displayName"), ("email", "email"), ("entry", "entry"), ("id", "stableId")] {
-            if let text = person.member(field)?.stringValue { lines.append("\(label): \(text)") }
-        }
-        let former = list("formerNames", of: person)
+    private static func lines(of person: ExplainedPerson) -> [String] {
+        var lines = ["\(person.actorID) (\(person.source.lowercased()))"]
+        let facts = [
+            ("name", person.displayName), ("email", person.email), ("entry", person.entry), ("id", person.stableID),
+        ]
+        for case (let label, let text?) in facts { lines.append("\(label): \(text)") }
+        let former = person.formerNames.joined(separator: "; ")
         if !former.isEmpty { lines.append("former names: \(former)") }
-        let memberships = person.member("memberships")?.arrayValue ?? []
-        lines += memberships.map { one in
-            let kind = one.text("kind").lowercased().replacing("_", with: " ")
-            return "\(kind) \(one.text("id")), from \(list("from", of: one))"
+        lines += person.memberships.map { one in
+            let kind = one.kind.lowercased().replacing("_", with: " ")
+            return "\(kind) \(one.id), from \(one.causes.joined(separator: "; "))"
         }
-        if !memberships.contains(where: { $0.text("kind") == "ROLE" }) { lines.append("no roles") }
-        return lines + [person.member("note")?.stringValue].compactMap { $0 }
+        if !person.memberships.contains(where: { $0.kind == "ROLE" }) { lines.append("no roles") }
+        return lines + [person.note].compactMap { $0 }
     }
 }
 

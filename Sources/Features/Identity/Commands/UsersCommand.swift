@@ -254,8 +254,8 @@ struct TokensCommand: AsyncParsableCommand {
 
         func run() async throws {
             try await self.common.perform { session in
-                var body = JSONFields(texts: ["username": self.user, "name": self.name])
-                body["expiresInSeconds"] = self.expires.map { .int($0.milliseconds / 1_000) }
+                let seconds = self.expires.map { $0.milliseconds / 1_000 }
+                let body = JSONFields(APITokenRequest(username: self.user, name: self.name, seconds: seconds))
                 let request = APIRequest(.post, "tokens", root: APIRequest.ownRoot, body: body, about: "the token")
                 let answer = try await session.connection.send(request)
                 try session.show(answer) { [TerminalText.sanitized(answer.text("token"))] }
