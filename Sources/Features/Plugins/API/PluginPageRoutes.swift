@@ -22,7 +22,7 @@ enum PluginPageRoutes {
             "/thalweg/v1/plugin-pages/{name}",
             "Get a console page of an enabled plug-in, with its files in Base64",
             needs: .login,
-            gives: ["name title path digest": .text, "operations": [.text], "files": .variables],
+            gives: PluginPageContent.shape,
             handler: page
         ),
         Route(.GET, "/plugin-frame", "Get the frame for plug-in pages", needs: .open, answers: []) { _ in
@@ -45,12 +45,16 @@ enum PluginPageRoutes {
             else { continue }
             let path = given.split(separator: "/").filter { $0 != "." }.joined(separator: "/")
             let files = try Self.files(beside: path, in: try await call.package(of: plugin))
-            let description = JSONValue(members: [
-                "name": .string(name), "title": .string(page.json["title"]?.stringValue ?? name), "path": .string(path),
-                "digest": .string(plugin.digest), "operations": page.json["operations"] ?? .array([]),
-                "files": .object(files),
-            ])
-            return .json(description)
+            return .message(
+                PluginPageContent(
+                    name: name,
+                    title: page.json["title"]?.stringValue ?? name,
+                    path: path,
+                    digest: plugin.digest,
+                    operations: page.json["operations"] ?? .array([]),
+                    files: .object(files)
+                )
+            )
         }
         throw Problem.notFound("No enabled plug-in has the page \(Problem.quoted(name)). See 'thalweg plugins'")
     }

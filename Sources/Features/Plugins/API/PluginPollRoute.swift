@@ -17,16 +17,8 @@ enum PluginPollRoute {
         "Get the plug-ins to run, and report how they are",
         needs: .oneOf([.work]),
         audit: .job.readOnly,
-        takes: [
-            "runner": .name, "token? after?": .name,
-            "states?": [
-                [
-                    "digest": .name, "state": .words(PluginListing.runnerStates), "reason?": .text,
-                    "sandboxed": .boolean,
-                ]
-            ],
-        ],
-        gives: ["items": [["id digest": .text]], "revision": .text, "ignored": [.text]],
+        takes: PluginPollRequest.shape,
+        gives: PluginPollAnswer.shape,
         note: "For runners. A report is replaced only by one with the same `token`. "
             + "`ignored` lists reported packages whose job types the caller may not work on. "
             + "Waits up to 30 s while `after` is the current `revision`",
@@ -35,41 +27,32 @@ enum PluginPollRoute {
 
     @Sendable
     private static func poll(_ call: Call) async throws -> Response {
-        let body = try call.object()
-        let runner = Problem.shortened(try body.requiredString("runner"), to: 256)
-        let (token, after) = (try body.string("token") ?? "", try body.string("after"))
-        guard token.utf8.count <= tokenBytes else {
+        let body = try call.message(PluginPollRequest.self)
+        let runner = Problem.shortened(body.runner, to: 256)
+        guard body.token.utf8.count <= tokenBytes else {
             throw Problem.invalid("'token' must have at most \(tokenBytes) bytes")
         }
-        var ignored: [JSONValue] = []
-        if let given = try body.objects("states", limit: InstallPlugin.packageLimit) {
+        var ignored: [String] = []
+        if let given = body.states {
             let hosted = try await hostedDigests(call)
-            let states = try given.compactMap { state -> JSONValue? in
-                guard let word = try state.word("state", of: PluginListing.runnerStates) else {
-                    throw Problem.invalid("'state' is required")
-                }
-                let digest = Problem.shortened(try state.requiredString("digest"), to: 64)
+            let states = given.compactMap { item -> JSONValue? in
+                let digest = Problem.shortened(item.digest, to: 64)
                 guard hosted?.contains(digest) ?? true else {
-                    ignored.append(.string(digest))
+                    ignored.append(digest)
                     return nil
                 }
                 return JSONValue(members: [
-                    "digest": .string(digest), "state": .string(word),
-                    "sandboxed": .bool(try state.bool("sandboxed") ?? false),
-                    "reason": try state.string("reason").map { .string(String($0.unicodeScalars.prefix(800))) }
-                        ?? .null,
+                    "digest": .string(digest), "state": .string(item.state), "sandboxed": .bool(item.isSandboxed),
+                    "reason": item.reason.map { .string(String($0.unicodeScalars.prefix(800))) } ?? .null,
                 ])
             }
             let text = states.isEmpty ? nil : String(decoding: JSONValue.array(states).serialized(), as: UTF8.self)
-            _ = try await call.submitFurther(Command(ReportPlugins(runner: runner, token: token, states: text)))
+            _ = try await call.submitFurther(Command(ReportPlugins(runner: runner, token: body.token, states: text)))
         }
-        let plugins = try await programs(call, after: after)
+        let plugins = try await programs(call, after: body.after)
         call.services[PluginServices.self]?.note(plugins)
-        let items = plugins.map { JSONValue(members: ["id": .string($0.manifest.id), "digest": .string($0.digest)]) }
-        let revision = revision(of: plugins)
-        return .json(
-            JSONValue(members: ["items": .array(items), "revision": .string(revision), "ignored": .array(ignored)])
-        )
+        let items = plugins.map { PluginToRun(id: $0.manifest.id, digest: $0.digest) }
+        return .message(PluginPollAnswer(items: items, revision: revision(of: plugins), ignored: ignored))
     }
 
     /// The packages whose work the caller may take, and so may report on; nil for all.

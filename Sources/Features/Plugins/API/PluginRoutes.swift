@@ -19,13 +19,11 @@ enum PluginRoutes {
             path,
             "List the packages of plug-ins, with their state on each runner",
             needs: .login,
-            gives: ["items": [PluginListing.item], "page": ["totalItems": .integer]],
+            gives: CountedList<ListedPlugin>.shape,
             note: "`reason` and `runners` need `READ` or `UPDATE` on `SYSTEM`"
         ) { call in
             let listing = try await PluginListing(call)
-            let items = try await call.pluginRows().map(listing.item)
-            let page = JSONValue(members: ["totalItems": .int(Int64(items.count))])
-            return .json(JSONValue(members: ["items": .array(items), "page": page]))
+            return .message(CountedList(try await call.pluginRows().map(listing.item)))
         },
         Route(
             .POST,
@@ -35,7 +33,7 @@ enum PluginRoutes {
             audit: .cluster.action("CREATE"),
             body: .stream,
             takes: .file,
-            gives: PluginListing.item,
+            gives: ListedPlugin.shape,
             note: "It runs only after it is enabled",
             handler: install
         ),
@@ -44,8 +42,8 @@ enum PluginRoutes {
             path + "/{id}/enable",
             "Enable one package of a plug-in, and grant what it needs",
             needs: keeper,
-            takes: ["version? digest?": .name],
-            gives: PluginListing.item,
+            takes: PluginChoice.shape,
+            gives: ListedPlugin.shape,
             note: "By default the one that was installed last",
             handler: enable
         ),
@@ -99,19 +97,19 @@ enum PluginRoutes {
         call.note?.set(entity: draft.pluginID)
         try await call.install(draft, zip: zip)
         let stored = try await call.pluginRows(where: "digest", is: draft.digest).first
-        return .json(try await PluginListing(call).item(stored ?? draft))
+        return .message(try await PluginListing(call).item(stored ?? draft))
     }
 
     @Sendable
     private static func enable(_ call: Call) async throws -> Response {
-        let body = try call.object(isRequired: false)
-        var row = try await chosen(call, version: body.string("version"), digest: body.string("digest"))
+        let body = try call.message(PluginChoice.self, isRequired: false)
+        var row = try await chosen(call, version: body.version, digest: body.digest)
         // Again, because the object or the publishers may have changed since it was installed.
         let zip = try await call.packageBytes(row.pluginID, digest: row.digest)
         _ = try await call.checkPackage { [digest = row.digest] in try PluginPackage(zip: zip, digest: digest) }
         _ = try await call.submit(Command(SwitchPlugin(row.pluginID, to: row.digest)))
         (row.standing, row.reason) = (.enabled, nil)
-        return .json(try await PluginListing(call).item(row))
+        return .message(try await PluginListing(call).item(row))
     }
 }
 

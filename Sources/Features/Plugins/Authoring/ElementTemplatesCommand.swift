@@ -39,10 +39,8 @@ package struct ElementTemplatesCommand: AsyncParsableCommand {
         try await self.common.perform { session in
             var request = APIRequest(.get, "plugins", root: APIRequest.ownRoot, about: "the plug-ins")
             request.isForAllTenants = true
-            let items = try await session.connection.send(request).member("items")?.arrayValue ?? []
-            let manifests = items.filter { $0.member("enabled")?.boolValue == true }.compactMap {
-                $0.member("manifest")
-            }
+            let items = try await session.connection.send(request).items(as: ListedPlugin.self)
+            let manifests = items.filter(\.isEnabled).compactMap(\.manifest)
             try Self.print(builtIn + manifests.flatMap(ElementTemplate.all))
         }
     }

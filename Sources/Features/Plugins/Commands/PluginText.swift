@@ -3,14 +3,14 @@ import JSON
 
 /// Describes one package for a terminal.
 struct PluginText {
-    private let item: JSONValue
+    private let item: ListedPlugin
     private let manifest: JSONValue
 
-    init(_ item: JSONValue) { (self.item, self.manifest) = (item, item.member("manifest") ?? .null) }
+    init(_ item: ListedPlugin) { (self.item, self.manifest) = (item, item.manifest ?? .null) }
 
     var name: String {
         TerminalText.sanitized(
-            ["plug-in", item.text("id"), item.text("version")].filter { !$0.isEmpty }.joined(separator: " ")
+            ["plug-in", item.id, item.version].filter { !$0.isEmpty }.joined(separator: " ")
         )
     }
 
@@ -19,7 +19,7 @@ struct PluginText {
         let facts = ["name", "description"].compactMap { key in
             manifest.member(key)?.stringValue.map { Self.line(key, [$0]) }
         }
-        return [name] + facts + [Self.line("digest", [item.text("digest")])] + brings + needs + state
+        return [name] + facts + [Self.line("digest", [item.digest])] + brings + needs + state
     }
 
     private static func line(_ label: String, _ values: [String], or none: String = "none") -> String {
@@ -31,7 +31,7 @@ struct PluginText {
     private static func texts(_ value: JSONValue?) -> [String] { value?.arrayValue?.compactMap(\.stringValue) ?? [] }
 
     private func names(of kind: String) -> [String] {
-        (manifest.member(kind)?.objectValue?.keys ?? []).map { "\(item.text("id")).\($0)" }
+        (manifest.member(kind)?.objectValue?.keys ?? []).map { "\(item.id).\($0)" }
     }
 
     var brings: [String] {
@@ -53,18 +53,15 @@ struct PluginText {
             Self.line("folders", Self.texts(needs.member("folders"))),
             Self.line("connections", types.map { "of type \($0)" }),
         ] + (pages.isEmpty ? [] : [Self.line("API calls of pages", operations)])
-            + [Self.line("publisher", [item.text("publisher")].filter { !$0.isEmpty }, or: "not verified")]
+            + [Self.line("publisher", [item.publisher ?? ""].filter { !$0.isEmpty }, or: "not verified")]
     }
 
     var state: [String] {
-        func described(_ value: JSONValue) -> String {
-            value.text("state")
-                + (value.member("sandboxed") == .bool(false) && value.text("state") == "running"
-                    ? " without a sandbox" : "")
-                + (value.member("reason")?.stringValue.map { ": \($0)" } ?? "")
-        }
-        let runners = item.member("runners")?.arrayValue ?? []
-        return [Self.line("state", [runners.isEmpty ? described(item) : item.text("state")])]
-            + runners.map { Self.line("runner", ["\($0.text("runner")): \(described($0))"]) }
+        func described(_ state: String, _ reason: String?) -> String { state + (reason.map { ": \($0)" } ?? "") }
+        return [Self.line("state", [described(item.state, item.runners.isEmpty ? item.reason : nil)])]
+            + item.runners.map { one in
+                let state = !one.isSandboxed && one.state == "running" ? "running without a sandbox" : one.state
+                return Self.line("runner", ["\(one.runner): \(described(state, one.reason))"])
+            }
     }
 }

@@ -44,8 +44,9 @@ package struct PluginsCommand: AsyncParsableCommand {
 
     /// The packages of a plug-in, the last installed first.
     private static func packages(of id: String, version: String?, in session: Session) async throws -> [JSONValue] {
-        let found = try await Self.items(in: session).filter {
-            $0.text("id") == id && $0.text("version") == version ?? $0.text("version")
+        let found = try await Self.items(in: session).filter { answer in
+            let item = answer.read(as: ListedPlugin.self)
+            return item.id == id && item.version == version ?? item.version
         }
         guard !found.isEmpty else {
             let name = id + (version.map { " in version \($0)" } ?? "")
@@ -75,15 +76,11 @@ package struct PluginsCommand: AsyncParsableCommand {
                 var table = Table([
                     .key("ID"), .text("VERSION"), .text("STATE"), .number("RUNNERS"), .message("REASON"),
                 ])
-                for item in items {
-                    let runners = item.member("runners")?.arrayValue ?? []
-                    let count = runners.count { ["running", "draining"].contains($0.text("state")) }
-                    let state = item.text("state")
+                for item in items.map({ $0.read(as: ListedPlugin.self) }) {
+                    let count = item.runners.count { ["running", "draining"].contains($0.state) }
                     // These states come from runners, so without any the user may not see them.
-                    let isHidden = runners.isEmpty && ["running", "draining", "failed"].contains(state)
-                    table.append([
-                        item.text("id"), item.text("version"), state, isHidden ? "" : "\(count)", item.text("reason"),
-                    ])
+                    let isHidden = item.runners.isEmpty && ["running", "draining", "failed"].contains(item.state)
+                    table.append([item.id, item.version, item.state, isHidden ? "" : "\(count)", item.reason ?? ""])
                 }
                 try Console.lines(table.lines(fitting: session.terminal.width))
             }
@@ -113,7 +110,8 @@ package struct PluginsCommand: AsyncParsableCommand {
             try await self.common.perform(self.watch) { session in
                 let items = try await PluginsCommand.packages(of: self.id, version: self.version, in: session)
                 for (place, item) in items.enumerated() {
-                    try session.show(item) { (place == 0 ? [] : [""]) + PluginText(item).all }
+                    let text = PluginText(item.read(as: ListedPlugin.self))
+                    try session.show(item) { (place == 0 ? [] : [""]) + text.all }
                 }
             }
         }
@@ -147,18 +145,17 @@ package struct PluginsCommand: AsyncParsableCommand {
 
         func run() async throws {
             try await self.common.perform { session in
-                let item = try await ObjectTransfer(session.connection).put(
+                let answer = try await ObjectTransfer(session.connection).put(
                     PluginsCommand.request(.post, about: "the plug-in"),
                     ObjectTransfer.Terms(contentType: "application/zip"),
                     bytes: self.zip()
                 )
+                let item = answer.read(as: ListedPlugin.self)
                 let text = PluginText(item)
-                try session.show(item) {
-                    guard item.member("enabled") != .bool(true) else {
-                        return ["\(text.name) is installed and enabled"]
-                    }
+                try session.show(answer) {
+                    guard !item.isEnabled else { return ["\(text.name) is installed and enabled"] }
                     return ["\(text.name) installed"] + text.brings + text.needs
-                        + ["Enable it with: thalweg plugins enable \(item.text("id"))"]
+                        + ["Enable it with: thalweg plugins enable \(item.id)"]
                 }
             }
         }
@@ -195,9 +192,10 @@ package struct PluginsCommand: AsyncParsableCommand {
         func run() async throws {
             try await self.common.perform { session in
                 let all = try await PluginsCommand.packages(of: self.id, version: self.version, in: session)
-                let chosen = all.first { $0.text("state") != "rejected" } ?? all[0]
-                guard chosen.text("state") != "rejected" else {
-                    throw ClientFailure.refused("\(self.id) was rejected: \(chosen.text("reason"))")
+                    .map { $0.read(as: ListedPlugin.self) }
+                let chosen = all.first { $0.state != "rejected" } ?? all[0]
+                guard chosen.state != "rejected" else {
+                    throw ClientFailure.refused("\(self.id) was rejected: \(chosen.reason ?? "")")
                 }
                 let text = PluginText(chosen)
                 if !session.isJSON { try Console.lines(["\(text.name) asks for:"] + text.needs) }
@@ -209,26 +207,26 @@ package struct PluginsCommand: AsyncParsableCommand {
                 }
                 var request = PluginsCommand.request(.post, "/\(self.id.percentEncoded)/enable", about: text.name)
                 // Exactly what was shown, whatever has been installed since.
-                request.body = .json(JSONFields(texts: ["digest": chosen.text("digest")]).value)
+                request.body = .json(JSONValue(PluginChoice(digest: chosen.digest)))
                 let item = try await Self.settled(session.connection.send(request), in: session)
-                try session.show(item) { ["\(text.name) enabled"] + PluginText(item).state }
+                try session.show(item) { ["\(text.name) enabled"] + PluginText(item.read(as: ListedPlugin.self)).state }
             }
         }
 
         /// Waits until the runners have started it, so that the next command can use it.
         private static func settled(_ enabled: JSONValue, in session: Session) async throws -> JSONValue {
-            var item = enabled
+            var answer = enabled
             let start = ContinuousClock.now
-            while item.member("manifest")?.member("command") != nil {
-                let states = (item.member("runners")?.arrayValue ?? []).map { $0.text("state") }
+            while case let item = answer.read(as: ListedPlugin.self), item.manifest?.member("command") != nil {
+                let states = item.runners.map(\.state)
                 let limit =
                     states.isEmpty ? Self.patience.notice : states.contains("starting") ? Self.patience.start : .zero
                 guard ContinuousClock.now - start < limit else { break }
                 try await Task.sleep(for: .milliseconds(200))
                 let all = (try? await PluginsCommand.items(in: session)) ?? []
-                item = all.first { $0.text("digest") == enabled.text("digest") } ?? item
+                answer = all.first { $0.read(as: ListedPlugin.self).digest == item.digest } ?? answer
             }
-            return item
+            return answer
         }
     }
 
