@@ -9,8 +9,6 @@ import Subscriptions
 
 /// How clients fetch and acknowledge the events of a subscription.
 enum ConsumerRoutes {
-    private static let limits: ClosedRange<Int64> = 1...10_000
-    private static let waits: ClosedRange<Int64> = 0...60_000
     /// Milliseconds. Each acknowledgement is a log entry, so a client that polls must not cause one every time.
     private static let idleLead: Int64 = 1_000
     private static let heartbeat = Duration.seconds(5)
@@ -22,9 +20,9 @@ enum ConsumerRoutes {
             "Get the events that are not acknowledged yet",
             needs: .eventReader,
             audit: .resource.folded,
-            takes: ["limit?": .integer(in: limits), "wait?": .integer(in: waits), "acknowledge?": .name],
+            takes: EventPullRequest.shape,
             query: .inTenant,
-            gives: ["events": [.variables], "cursor": .text, "hasMore": .boolean, "unavailableGroups": [.integer]],
+            gives: (["events": [.variables]] as Shape).and(EventPullProgress.shape),
             note: "`acknowledge` is the `cursor` of the previous response",
             handler: pull
         ),
@@ -34,10 +32,10 @@ enum ConsumerRoutes {
             "Acknowledge all events before a cursor",
             needs: .eventReader,
             audit: .resource.folded,
-            takes: ["cursor": .name],
+            takes: EventAcknowledgement.shape,
             query: .inTenant
         ) { call in
-            let text = try call.object().requiredString("cursor")
+            let text = try call.message(EventAcknowledgement.self).cursor
             _ = try await subscription(call, acknowledging: cursor(text))
             return .done()
         },
@@ -97,10 +95,9 @@ enum ConsumerRoutes {
 
     @Sendable
     private static func pull(_ call: Call) async throws -> Response {
-        let body = try call.object(isRequired: false)
-        let limit = Int(try body.integer("limit", in: limits) ?? 1_000)
-        let wait = Duration.milliseconds(try body.integer("wait", in: waits) ?? 0)
-        let row = try await subscription(call, acknowledging: body.string("acknowledge").map(cursor))
+        let body = try call.message(EventPullRequest.self, isRequired: false)
+        let (limit, wait) = (body.limit, Duration.milliseconds(body.wait))
+        let row = try await subscription(call, acknowledging: body.acknowledge.map(cursor))
         let (feed, start, access) = (try feed(of: row, call), row.position ?? EventCursor(), call.access)
         if let (key, event) = try await call.replayedLetter(of: row) {
             var end = SubscriptionCursor(start, of: row)
@@ -128,9 +125,8 @@ enum ConsumerRoutes {
         var writer = JSONWriter(capacity: page.events.reduce(256) { $0 + $1.byteCount })
         writer.beginObject()
         writer.array("events", page.events) { writer, event in event.write(to: &writer) }
-        writer.member("cursor", end.text)
-        writer.member("hasMore", page.hasMore)
-        writer.member("unavailableGroups", JSONValue.array(page.unavailableGroups.map { .int(Int64($0.rawValue)) }))
+        let groups = page.unavailableGroups.map { Int64($0.rawValue) }
+        EventPullProgress(cursor: end.text, hasMore: page.hasMore, unavailableGroups: groups).writeMembers(to: &writer)
         writer.endObject()
         return .json(writer)
     }

@@ -2,7 +2,6 @@ import Authentication
 import Basics
 import Gateway
 import HTTPAPI
-import JSON
 import StateMachine
 import Subscriptions
 
@@ -17,7 +16,7 @@ enum PublicationRoutes {
             audit: .resource.action("CREATE").folded,
             takes: PostedEvent.shape.open,
             query: .inTenant,
-            gives: ["id": .text],
+            gives: PublicationReceipt.shape,
             note:
                 "A [CloudEvent](../guides/subscriptions.md#publish-events) with up to 64 KiB of data. "
                 + "Other fields are extension attributes",
@@ -47,6 +46,6 @@ enum PublicationRoutes {
             let isOfID = rejection.code == .alreadyExists && call.request.header("Idempotency-Key") == nil
             throw Call.rejected(isOfID ? PublishEvent.idTaken : rejection, PublishEvent.name)
         }
-        return .json(JSONValue(members: ["id": .string(event.id)]))
+        return .message(PublicationReceipt(id: event.id))
     }
 }

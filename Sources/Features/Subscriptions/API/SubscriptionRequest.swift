@@ -16,19 +16,6 @@ import Subscriptions
 /// The request that creates a subscription or replaces its settings.
 enum SubscriptionRequest {
     private static let secretPrefix = "whsec_"
-    private static let concurrency: ClosedRange<Int64> = 1...64
-    private static let attempts: ClosedRange<Int64> = 1...10_000
-
-    static let clientErrorActions = ["RETRY", "DEAD_LETTER"]
-
-    static let shape: Shape = [
-        "types?": [.name], "source? subject? filter? from? lagAlarm? owner?": .name,
-        "webhook?": [
-            "url": .name, "secret? retryDelay? timeout?": .name, "concurrency?": .integer(in: concurrency),
-            "maxAttempts?": .integer(in: attempts), "headers?": .variables,
-            "onClientError?": .words(clientErrorActions),
-        ],
-    ]
 
     @Sendable
     static func save(_ call: Call) async throws -> Response { try await handle(call, saves: true) }
@@ -42,11 +29,9 @@ enum SubscriptionRequest {
 
     private static func handle(_ call: Call, saves: Bool) async throws -> Response {
         let address = try call.subscriptionAddress()
-        let body = try call.object(isRequired: false)
-        let webhook = try body.object("webhook")
-        let settings = try settings(body, webhook)
-        let (from, owner) = (try body.string("from") ?? "latest", try body.string("owner"))
-        let given = try webhook?.string("secret")
+        let body = try call.message(SubscriptionDefinition.self, isRequired: false)
+        let settings = try settings(body)
+        let (from, owner, given) = (body.from ?? "latest", body.owner, body.webhook?.secret)
         if let owner, !(1...256).contains(owner.utf8.count) {
             throw Problem.invalid("'owner' must have 1 to 256 bytes")
         }
@@ -61,17 +46,14 @@ enum SubscriptionRequest {
         }
         guard saves else { return .done() }
         let answer = try await call.subscriptions(command)
-        var result = JSONObject()
-        result.set("name", .string(address.name))
-        result.set("result", .string(answer.isNew ? "CREATED" : answer.changed > 0 ? "CHANGED" : "UNCHANGED"))
+        let result = answer.isNew ? "CREATED" : answer.changed > 0 ? "CHANGED" : "UNCHANGED"
+        var saved = SavedSubscription(name: address.name, result: result)
         if given == nil, command.secret != nil, answer.rows.first?.secret == command.secret {
-            result.set("secret", .string(secretPrefix + Base64.encode(key)))
+            saved.secret = secretPrefix + Base64.encode(key)
         }
         let findings = settings.filter.map(FEELChecker.findings(inEventFilter:)) ?? []
-        if !findings.isEmpty {
-            result.set("warnings", .array(findings.map { .string(PlacedFinding($0, elementID: nil).text) }))
-        }
-        return .json(JSONValue.object(result))
+        if !findings.isEmpty { saved.warnings = findings.map { PlacedFinding($0, elementID: nil).text } }
+        return .message(saved)
     }
 
     /// Nil for a client, and for a person who is known only by their name.
@@ -86,44 +68,25 @@ enum SubscriptionRequest {
         return user.accountKey
     }
 
-    private static func settings(_ body: RequestObject, _ webhook: RequestObject?) throws -> SubscriptionSettings {
+    private static func settings(_ body: SubscriptionDefinition) throws -> SubscriptionSettings {
         var settings = SubscriptionSettings()
-        settings.types = try body.strings("types", limit: EventFilter.typeLimit) ?? []
-        (settings.source, settings.subject) = (try body.string("source"), try body.string("subject"))
-        settings.filter = try body.string("filter")
-        settings.lagAlarm = try duration("lagAlarm", in: body, from: "1s", to: "365d") ?? settings.lagAlarm
+        settings.types = body.types ?? []
+        (settings.source, settings.subject, settings.filter) = (body.source, body.subject, body.filter)
+        settings.lagAlarm = try duration("lagAlarm", body.lagAlarm, from: "1s", to: "365d") ?? settings.lagAlarm
         do { _ = try EventFilter(settings) } catch { throw Problem.invalid(error.reason) }
-        guard let webhook else { return settings }
-        settings.webhookURL = try webhook.requiredString("url")
-        settings.concurrency = try webhook.integer("concurrency", in: concurrency) ?? settings.concurrency
-        settings.maxAttempts = try webhook.integer("maxAttempts", in: attempts) ?? settings.maxAttempts
-        settings.retryDelay = try duration("retryDelay", in: webhook, from: "10ms", to: "1h") ?? settings.retryDelay
-        settings.timeout = try duration("timeout", in: webhook, from: "100ms", to: "5m") ?? settings.timeout
-        if try webhook.word("onClientError", of: clientErrorActions) == "DEAD_LETTER" {
-            settings.givesUpOnClientErrors = true
-        }
-        settings.headers = try headers(of: webhook)
+        guard let webhook = body.webhook else { return settings }
+        settings.webhookURL = webhook.url
+        settings.concurrency = webhook.concurrency ?? settings.concurrency
+        settings.maxAttempts = webhook.maxAttempts ?? settings.maxAttempts
+        settings.retryDelay = try duration("retryDelay", webhook.retryDelay, from: "10ms", to: "1h") ?? settings.retryDelay
+        settings.timeout = try duration("timeout", webhook.timeout, from: "100ms", to: "5m") ?? settings.timeout
+        if webhook.onClientError == "DEAD_LETTER" { settings.givesUpOnClientErrors = true }
+        settings.headers = webhook.headers.map { String(decoding: $0.serialized(), as: UTF8.self) }
         return settings
     }
 
-    private static func headers(of webhook: RequestObject) throws -> String? {
-        let given = try webhook.namedValues("headers", isRequired: false).sorted { $0.name < $1.name }
-        guard given.count <= WebhookHeaders.limit else {
-            throw Problem.invalid("A webhook can have \(WebhookHeaders.limit) headers of its own")
-        }
-        var object = JSONObject()
-        for (name, json) in given {
-            guard let value = (try? JSONParser.parse(json))?.stringValue else {
-                throw Problem.invalid("The value of the header \(Problem.quoted(name)) must be a text")
-            }
-            do { try WebhookHeaders.check(name, value) } catch { throw Problem.invalid(error.reason) }
-            object.set(name, .string(value))
-        }
-        return given.isEmpty ? nil : String(decoding: JSONValue.object(object).serialized(), as: UTF8.self)
-    }
-
-    private static func duration(_ name: String, in object: RequestObject, from: String, to: String) throws -> Int64? {
-        guard let text = try object.string(name) else { return nil }
+    private static func duration(_ name: String, _ text: String?, from: String, to: String) throws -> Int64? {
+        guard let text else { return nil }
         guard let value = DurationText.milliseconds(text), let least = DurationText.milliseconds(from),
             let most = DurationText.milliseconds(to), (least...most).contains(value)
         else {

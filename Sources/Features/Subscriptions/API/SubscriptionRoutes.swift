@@ -24,7 +24,7 @@ enum SubscriptionRoutes {
             query: Shape.inTenant.and([
                 "prefix? after?": .text, "limit?": .integer(in: limits), "sort?": .words(["name", "urgency"]),
             ]),
-            gives: ["items": [itemShape], "page": ["totalItems": .integer], "next": .text.orNull],
+            gives: SubscriptionPage.shape,
             note:
                 "`next` is the `after` of the next page. `urgency` puts failing ones first, then the oldest positions",
             handler: list
@@ -35,12 +35,9 @@ enum SubscriptionRoutes {
             "Create a subscription, or replace its settings",
             needs: .eventReader,
             audit: .resource,
-            takes: SubscriptionRequest.shape,
+            takes: SubscriptionDefinition.shape,
             query: .inTenant,
-            gives: [
-                "name": .text, "result": .words(["CREATED", "CHANGED", "UNCHANGED"]), "secret?": .text,
-                "warnings?": [.text],
-            ],
+            gives: SavedSubscription.shape,
             note: "See [subscriptions](../guides/subscriptions.md)",
             handler: SubscriptionRequest.save
         ),
@@ -50,7 +47,7 @@ enum SubscriptionRoutes {
             "Check a subscription's settings without saving them",
             needs: .eventReader,
             audit: .resource.readOnly,
-            takes: SubscriptionRequest.shape,
+            takes: SubscriptionDefinition.shape,
             query: .inTenant,
             handler: SubscriptionRequest.checkOnly
         ),
@@ -61,9 +58,9 @@ enum SubscriptionRoutes {
             needs: .eventReader,
             audit: .resource,
             query: .inTenant,
-            gives: itemShape
+            gives: ListedSubscription.shape
         ) {
-            .json(await item(try await $0.subscription(ReadSubscription($0.subscriptionAddress(), .settings)), $0))
+            .message(await item(try await $0.subscription(ReadSubscription($0.subscriptionAddress(), .settings)), $0))
         },
         Route(
             .DELETE,
@@ -83,11 +80,11 @@ enum SubscriptionRoutes {
             "Move a subscription, to replay or skip events",
             needs: .eventReader,
             audit: .resource,
-            takes: ["to": .name],
+            takes: SubscriptionSeekRequest.shape,
             query: .inTenant
         ) { call in
             var seek = ChangeSubscription(try call.subscriptionAddress(), .seek)
-            let text = try call.object().requiredString("to")
+            let text = try call.message(SubscriptionSeekRequest.self).to
             let cursor =
                 text == "retained"
                 ? try await call.retainedPosition(of: seek.target) : try await call.position(text, field: "to")
@@ -102,9 +99,9 @@ enum SubscriptionRoutes {
             "Make an event that a webhook does not accept a dead letter now",
             needs: .eventReader,
             audit: .resource,
-            takes: ["eventId?": .name],
+            takes: EventSkipRequest.shape,
             query: .inTenant,
-            gives: ["eventId": .text],
+            gives: EventSkipResult.shape,
             note: "The oldest one in back-off, unless one is named",
             handler: skip
         ),
@@ -115,11 +112,10 @@ enum SubscriptionRoutes {
             needs: .eventReader,
             audit: .resource,
             query: .inTenant,
-            gives: ["items": [letterShape], "page": ["totalItems": .integer]]
+            gives: CountedList<ListedDeadLetter>.shape
         ) { call in
             let answer = try await call.subscriptions(ReadSubscription(call.subscriptionAddress(), .deadLetters))
-            let page = JSONValue(members: ["totalItems": .int(Int64(answer.letters.count))])
-            return .json(JSONValue(members: ["items": .array(answer.letters.map(item)), "page": page]))
+            return .message(CountedList(answer.letters.map(item)))
         },
         changeLetters("replay", "Send dead letters once more", .replayDeadLetters),
         changeLetters("deletion", "Delete dead letters", .discardDeadLetters),
@@ -148,14 +144,15 @@ enum SubscriptionRoutes {
             summary,
             needs: .eventReader,
             audit: .resource,
-            takes: ["deadLetterKey?": .key],
+            takes: DeadLetterChoice.shape,
             query: .inTenant,
-            gives: ["count": .integer],
+            gives: DeadLetterCount.shape,
             note: "All of them, unless one is named"
         ) { call in
             var command = ChangeSubscription(try call.subscriptionAddress(), action)
-            command.letter = try call.object(isRequired: false).key("deadLetterKey")
-            return .json(JSONValue(members: ["count": .int(try await call.subscriptions(command).changed)]))
+            let key = try call.message(DeadLetterChoice.self, isRequired: false).key
+            command.letter = key.flatMap { Int64($0) }.map { Key($0) }
+            return .message(DeadLetterCount(count: try await call.subscriptions(command).changed))
         }
     }
 
@@ -187,7 +184,7 @@ enum SubscriptionRoutes {
 
     @Sendable
     private static func skip(_ call: Call) async throws -> Response {
-        let eventID = try call.object(isRequired: false).string("eventId")
+        let eventID = try call.message(EventSkipRequest.self, isRequired: false).eventID
         let row = try await call.subscription(ReadSubscription(call.subscriptionAddress(), .deadLetters))
         let request = SkipRequest(subscription: row.key, eventID: eventID)
         guard let dispatcher = call.services[Dispatcher.self],
@@ -196,7 +193,7 @@ enum SubscriptionRoutes {
             let detail = "No such event is in back-off now. See the failure with 'thalweg subscriptions show'"
             throw Problem(status: 409, title: "INVALID_STATE", detail: detail)
         }
-        return .json(JSONValue(members: ["eventId": .string(id)]))
+        return .message(EventSkipResult(eventID: id))
     }
 
     /// A tenant has few rows, but each item reads events to find its lag. So only the items are paged.
@@ -220,12 +217,11 @@ enum SubscriptionRoutes {
             .map { (row: $0, rank: sort == "name" ? 0 : urgency($0)) }
             .sorted { ($0.rank, $0.row.address.name) < ($1.rank, $1.row.address.name) }
         let shown = rest.prefix(limit).map(\.row)
-        return .json(
-            JSONValue(members: [
-                "items": .array(await items(shown, call)),
-                "page": JSONValue(members: ["totalItems": .int(Int64(rows.count))]),
-                "next": text(sort == "name" && rest.count > limit ? shown.last?.address.name : nil),
-            ])
+        return .message(
+            SubscriptionPage(
+                list: CountedList(await items(shown, call), total: rows.count),
+                next: sort == "name" && rest.count > limit ? shown.last?.address.name : nil
+            )
         )
     }
 
@@ -237,21 +233,9 @@ enum SubscriptionRoutes {
 
     // MARK: Items
 
-    private static let webhookShape: Shape = [
-        "url retryDelay timeout": .text, "concurrency maxAttempts": .integer, "headers": .variables,
-        "onClientError": .words(SubscriptionRequest.clientErrorActions),
-    ]
-
-    private static let itemShape: Shape = [
-        "name tenantId lagAlarm": .text, "types": [.text], "source subject filter owner failure cursor": .text.orNull,
-        "delivery": .words(["PULL", "WEBHOOK", "TRIGGER"]), "state": .words(["ACTIVE", "PAUSED", "EXPIRED"]),
-        "webhook": webhookShape.orNull, "gaps": [.variables],
-        "lagSeconds": .integer.orNull, "deadLetters": .integer, "creationDate": .date,
-    ]
-
-    private static func items(_ rows: [EventSubscriptionRecord], _ call: Call) async -> [JSONValue] {
-        await withTaskGroup(of: (Int, JSONValue).self) { tasks in
-            var items = [JSONValue](repeating: .null, count: rows.count)
+    private static func items(_ rows: [EventSubscriptionRecord], _ call: Call) async -> [ListedSubscription] {
+        await withTaskGroup(of: (Int, ListedSubscription).self) { tasks in
+            var items = Array(repeating: ListedSubscription(), count: rows.count)
             for (place, row) in rows.enumerated() {
                 if place >= lookupsAtOnce, let done = await tasks.next() { items[done.0] = done.1 }
                 tasks.addTask { (place, await item(row, call)) }
@@ -261,8 +245,8 @@ enum SubscriptionRoutes {
         }
     }
 
-    private static func item(_ row: EventSubscriptionRecord, _ call: Call) async -> JSONValue {
-        var (state, lag, failure) = (row.isPaused ? "PAUSED" : "ACTIVE", JSONValue.null, row.failure)
+    private static func item(_ row: EventSubscriptionRecord, _ call: Call) async -> ListedSubscription {
+        var (state, lag, failure) = (row.isPaused ? "PAUSED" : "ACTIVE", Int64?.none, row.failure)
         var gaps: [JSONValue] = []
         do {
             if let cursor = row.position {
@@ -272,7 +256,7 @@ enum SubscriptionRoutes {
                 let isKnown = !page.events.isEmpty || !page.hasMore && page.unavailableGroups.isEmpty
                 // 0 means that nothing waits, even if the clocks differ.
                 let seconds = max((SubscriptionFeed.lag(of: page, now: now) + 999) / 1_000, page.events.isEmpty ? 0 : 1)
-                if isKnown { lag = .int(seconds) }
+                if isKnown { lag = seconds }
             }
         } catch EventStreamError.expired {
             (state, failure) = ("EXPIRED", EventSubscriptionRecord.expiryAdvice)
@@ -282,42 +266,53 @@ enum SubscriptionRoutes {
         }
         let settings = row.settings
         let webhook = settings.webhookURL.map { url in
-            JSONValue(members: [
-                "url": .string(url), "concurrency": .int(settings.concurrency),
-                "maxAttempts": .int(settings.maxAttempts), "retryDelay": duration(settings.retryDelay),
-                "timeout": duration(settings.timeout), "headers": .object(settings.headerObject),
-                "onClientError": .string(settings.givesUpOnClientErrors == true ? "DEAD_LETTER" : "RETRY"),
-            ])
+            ListedWebhook(
+                url: url,
+                concurrency: settings.concurrency,
+                maxAttempts: settings.maxAttempts,
+                retryDelay: duration(settings.retryDelay),
+                timeout: duration(settings.timeout),
+                headers: .object(settings.headerObject),
+                onClientError: settings.givesUpOnClientErrors == true ? "DEAD_LETTER" : "RETRY"
+            )
         }
-        let delivery = row.isPulled ? "PULL" : webhook == nil ? "TRIGGER" : "WEBHOOK"
-        return JSONValue(members: [
-            "name": .string(row.address.name), "tenantId": .string(row.address.tenantID), "state": .string(state),
-            "delivery": .string(delivery), "lagSeconds": lag, "deadLetters": .int(row.deadLetters),
-            "failure": text(failure), "types": .array(settings.types.map(text)), "source": text(settings.source),
-            "subject": text(settings.subject), "filter": text(settings.filter), "lagAlarm": duration(settings.lagAlarm),
-            "owner": text(row.owner), "webhook": webhook ?? .null, "creationDate": date(row.createdAt),
-            "cursor": text(row.position.map { SubscriptionCursor($0, of: row).text }), "gaps": .array(gaps),
-        ])
+        return ListedSubscription(
+            name: row.address.name,
+            tenantID: row.address.tenantID,
+            state: state,
+            delivery: row.isPulled ? "PULL" : webhook == nil ? "TRIGGER" : "WEBHOOK",
+            lagSeconds: lag,
+            deadLetters: row.deadLetters,
+            failure: failure,
+            types: settings.types,
+            source: settings.source,
+            subject: settings.subject,
+            filter: settings.filter,
+            lagAlarm: duration(settings.lagAlarm),
+            owner: row.owner,
+            webhook: webhook,
+            creationDate: DateTime.text(row.createdAt.rawValue),
+            cursor: row.position.map { SubscriptionCursor($0, of: row).text },
+            gaps: gaps
+        )
     }
 
-    private static let letterShape: Shape = [
-        "deadLetterKey": .key, "eventId source type failure": .text, "subject": .text.orNull, "attempts": .integer,
-        "eventDate failureDate": .date, "isQueued": .boolean,
-    ]
-
-    private static func item(_ letter: DeadLetterRecord) -> JSONValue {
-        JSONValue(members: [
-            "deadLetterKey": .string("\(letter.key.rawValue)"), "eventId": .string(letter.eventID),
-            "source": .string(letter.source), "type": .string(letter.type), "subject": text(letter.subject),
-            "eventDate": date(letter.eventTime), "failure": .string(letter.failure), "attempts": .int(letter.attempts),
-            "failureDate": date(letter.failedAt), "isQueued": .bool(letter.isQueued),
-        ])
+    private static func item(_ letter: DeadLetterRecord) -> ListedDeadLetter {
+        ListedDeadLetter(
+            key: "\(letter.key.rawValue)",
+            eventID: letter.eventID,
+            source: letter.source,
+            type: letter.type,
+            subject: letter.subject,
+            eventDate: DateTime.text(letter.eventTime.rawValue),
+            failure: letter.failure,
+            attempts: letter.attempts,
+            failureDate: DateTime.text(letter.failedAt.rawValue),
+            isQueued: letter.isQueued
+        )
     }
 
-    private static func text(_ value: String?) -> JSONValue { value.map { .string($0) } ?? .null }
-    private static func date(_ time: GroupTime) -> JSONValue { .string(DateTime.text(time.rawValue)) }
-
-    private static func duration(_ milliseconds: Int64) -> JSONValue {
-        .string(milliseconds.isMultiple(of: 1_000) ? "\(milliseconds / 1_000)s" : "\(milliseconds)ms")
+    private static func duration(_ milliseconds: Int64) -> String {
+        milliseconds.isMultiple(of: 1_000) ? "\(milliseconds / 1_000)s" : "\(milliseconds)ms"
     }
 }

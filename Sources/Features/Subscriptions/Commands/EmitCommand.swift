@@ -57,7 +57,8 @@ struct EmitCommand: AsyncParsableCommand {
             event["data"] = try data.map(Self.load)
             let request = session.request(.post, path: "/events", event.value, about: "the event")
             let answer = try await session.connection.send(request)
-            try session.show(answer) { [TerminalText.sanitized("published event \(answer.text("id"))")] }
+            let id = answer.read(as: PublicationReceipt.self).id
+            try session.show(answer) { [TerminalText.sanitized("published event \(id)")] }
         }
     }
 

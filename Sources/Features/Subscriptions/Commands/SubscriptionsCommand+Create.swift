@@ -87,13 +87,18 @@ extension SubscriptionsCommand {
 
         func run() async throws {
             try await named.common.perform { session in
-                var body = JSONFields(texts: [
-                    "source": source, "subject": subject, "filter": filter, "from": from?.text, "lagAlarm": lagAlarm,
-                    "owner": owner,
-                ])
+                let given = SubscriptionDefinition(
+                    source: source,
+                    subject: subject,
+                    filter: filter,
+                    from: from?.text,
+                    lagAlarm: lagAlarm,
+                    owner: owner,
+                    types: type.isEmpty ? nil : type
+                )
+                var body = JSONFields(given)
                 try JSONFields.check(unset: unset, among: (Self.settings + Self.delivery).map(\.0))
                 let stored = try await session.stored(named.request(session, .get))
-                body.set("types", toAny: type)
                 try body.keep(Self.settings, of: stored, unset: unset)
                 body["webhook"] = try webhookSettings(
                     keeping: unset.contains("webhook") ? nil : stored?.member("webhook")
@@ -103,9 +108,10 @@ extension SubscriptionsCommand {
                     Console.note(TerminalText.sanitized(PlacedFinding(finding, elementID: nil).warning(in: "--filter")))
                 }
                 try session.show(answer) {
-                    let result = answer.text("result").lowercased()
+                    let saved = answer.read(as: SavedSubscription.self)
+                    let result = saved.result.lowercased()
                     let note = result != "created" && from != nil ? "; it keeps its position, which 'seek' moves" : ""
-                    let secret = answer.member("secret")?.stringValue.map { ["secret (shown only now): \($0)"] } ?? []
+                    let secret = saved.secret.map { ["secret (shown only now): \($0)"] } ?? []
                     return (["subscription \(named.name) \(result)\(note)"] + secret).map(TerminalText.sanitized)
                 }
             }

@@ -42,21 +42,23 @@ extension SubscriptionsCommand {
                 while left > 0 {
                     let idle = Int64((ContinuousClock.now - lastEvent) / .milliseconds(1))
                     let patience = follow ? .max : max(0, (wait?.milliseconds ?? 0) - idle)
-                    var body = JSONFields(texts: ["acknowledge": printed])
-                    body["limit"] = .integer(min(left, Self.batchSize))
-                    body["wait"] = .int(min(patience, Self.longPoll))
-                    let answer = try await send("/pull", body, in: session)
+                    let body = EventPullRequest(
+                        acknowledge: printed,
+                        limit: min(left, Self.batchSize),
+                        wait: min(patience, Self.longPoll)
+                    )
+                    let answer = try await send("/pull", JSONFields(body), in: session)
+                    let progress = answer.read(as: EventPullProgress.self)
                     let events = answer.member("events")?.arrayValue ?? []
                     try Console.lines(events.map { session.isJSON ? $0.compactText : Self.line($0) })
-                    printed = events.isEmpty ? nil : answer.text("cursor")
+                    printed = events.isEmpty ? nil : progress.cursor
                     left -= events.count
                     if !events.isEmpty { lastEvent = .now }
-                    isComplete = left <= 0 || answer.member("unavailableGroups")?.arrayValue?.isEmpty != false
-                    let isCaughtUp = answer.member("hasMore")?.boolValue != true
-                    if isCaughtUp, !follow, wait == nil || events.isEmpty && patience <= Self.longPoll { break }
+                    isComplete = left <= 0 || progress.unavailableGroups.isEmpty
+                    if !progress.hasMore, !follow, wait == nil || events.isEmpty && patience <= Self.longPoll { break }
                 }
                 if let printed {
-                    _ = try await send("/acknowledgement", JSONFields(texts: ["cursor": printed]), in: session)
+                    _ = try await send("/acknowledgement", JSONFields(EventAcknowledgement(cursor: printed)), in: session)
                 }
                 guard isComplete else {
                     let message = "some groups are unavailable, so more events may be waiting; pull again later"

@@ -42,9 +42,9 @@ struct SubscriptionsCommand: AsyncParsableCommand {
 
         func changeLetters(_ action: String, _ key: String?, saying result: String) async throws {
             try await common.perform { session in
-                let request = request(session, .post, action, JSONFields(texts: ["deadLetterKey": key]))
+                let request = request(session, .post, action, JSONFields(DeadLetterChoice(key: key)))
                 let answer = try await session.connection.send(request)
-                try session.show(answer) { ["dead letters \(result): \(answer.digits("count"))"] }
+                try session.show(answer) { ["dead letters \(result): \(answer.read(as: DeadLetterCount.self).count)"] }
             }
         }
     }
@@ -104,7 +104,7 @@ struct SubscriptionsCommand: AsyncParsableCommand {
         var to: StartPosition
 
         func run() async throws {
-            try await named.change(.post, "/seek", JSONFields(texts: ["to": to.text]), to: "moved")
+            try await named.change(.post, "/seek", JSONFields(SubscriptionSeekRequest(to: to.text)), to: "moved")
         }
     }
 
@@ -164,10 +164,10 @@ struct SubscriptionsCommand: AsyncParsableCommand {
 
         func run() async throws {
             try await named.common.perform { session in
-                let request = named.request(session, .post, "/skip", JSONFields(texts: ["eventId": event]))
+                let request = named.request(session, .post, "/skip", JSONFields(EventSkipRequest(eventID: event)))
                 let answer = try await session.connection.send(request)
                 try session.show(answer) {
-                    [TerminalText.sanitized("event \(answer.text("eventId")) is a dead letter")]
+                    [TerminalText.sanitized("event \(answer.read(as: EventSkipResult.self).eventID) is a dead letter")]
                 }
             }
         }
@@ -253,13 +253,12 @@ extension ListFormat {
             .key("NAME"), .text("TYPES").dropped(2), .key("DELIVERY"), .key("STATE"), .number("LAG"),
             .number("DEAD LETTERS"), .text("OWNER").dropped(3), .message("FAILURE"),
         ],
-        cells: { item in
-            let types = item.member("types")?.arrayValue?.compactMap(\.stringValue) ?? []
-            let lag = item.member("lagSeconds")?.int64Value.map { "\(DurationArgument(milliseconds: $0 * 1_000))" }
+        cells: { answer in
+            let item = answer.read(as: ListedSubscription.self)
+            let lag = item.lagSeconds.map { "\(DurationArgument(milliseconds: $0 * 1_000))" }
             return [
-                item.text("name"), types.isEmpty ? "*" : types.joined(separator: ","), item.text("delivery"),
-                item.text("state"), lag ?? "", item.digits("deadLetters"), item.text("owner"),
-                item.text("failure"),
+                item.name, item.types.isEmpty ? "*" : item.types.joined(separator: ","), item.delivery, item.state,
+                lag ?? "", "\(item.deadLetters)", item.owner ?? "", item.failure ?? "",
             ]
         }
     )
@@ -270,10 +269,11 @@ extension ListFormat {
             .key("KEY"), .text("EVENT").dropped(2), .text("TYPE"), .text("SUBJECT").dropped(3), .number("ATTEMPTS"),
             .time("FAILED").dropped(1), .message("FAILURE"),
         ],
-        cells: { item in
-            [
-                item.text("deadLetterKey"), item.text("eventId"), item.text("type"), item.text("subject"),
-                item.digits("attempts"), TerminalText.timestamp(item.text("failureDate")), item.text("failure"),
+        cells: { answer in
+            let item = answer.read(as: ListedDeadLetter.self)
+            return [
+                item.key, item.eventID, item.type, item.subject ?? "", "\(item.attempts)",
+                TerminalText.timestamp(item.failureDate), item.failure,
             ]
         }
     )
