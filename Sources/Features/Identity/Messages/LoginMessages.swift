@@ -20,7 +20,11 @@ struct APITokenRequest: APIMessage {
     mutating func fields(_ visitor: inout MessageVisitor) {
         visitor.optional("username", &self.username, .text)
         visitor.optional("name", &self.name, .text)
-        visitor.optional("expiresInSeconds", &self.seconds, .integer(in: Self.lifetimes).described(as: .integer(from: 1)))
+        visitor.optional(
+            "expiresInSeconds",
+            &self.seconds,
+            .integer(in: Self.lifetimes).described(as: .integer(from: 1))
+        )
     }
 }
 

@@ -151,7 +151,7 @@ final class LakeComparison: @unchecked Sendable {
         let first = found.damagedFiles.map(\.day).min().flatMap { DateTime.milliseconds("\($0)T00:00:00Z") }
         return JSONValue(members: [
             "table": .string(log.folder), "rows": rows.map { .int($0) } ?? .null,
-            "from": first.map { .string(DateTime.text($0)) } ?? .null, 
+            "from": first.map { .string(DateTime.text($0)) } ?? .null,
             "until": historyStart.map { .string($0) } ?? .null,
         ])
     }

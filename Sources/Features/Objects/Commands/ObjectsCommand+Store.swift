@@ -49,7 +49,8 @@ extension ObjectsCommand {
             }
             let (objects, bytes) = totals.withLock { $0 }
             let report = JSONValue(members: [
-                "objects": .integer(objects), "bytes": .integer(bytes), "failures": .array(failures.map { .string($0) }),
+                "objects": .integer(objects), "bytes": .integer(bytes),
+                "failures": .array(failures.map { .string($0) }),
             ])
             try session.show(report) { [summary()] + failures.map(TerminalText.sanitized) }
             guard failures.isEmpty else {

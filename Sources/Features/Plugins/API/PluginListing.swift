@@ -46,7 +46,9 @@ struct PluginListing {
     }
 
     /// A failure on any runner shows, even if others work.
-    private static func summary(of row: PluginRecord, _ runners: [PluginOnRunner], hasProgram: Bool) -> (String, String?) {
+    private static func summary(of row: PluginRecord, _ runners: [PluginOnRunner], hasProgram: Bool) -> (
+        String, String?
+    ) {
         func first(_ state: String) -> PluginOnRunner? { runners.first { $0.state == state } }
         guard row.standing == .enabled else {
             let isAtWork = first("draining") ?? first("running") != nil

@@ -68,7 +68,7 @@ enum ConnectionRoutes {
             audit: .resource,
             body: .ignored,
             query: .inTenant,
-            gives: ["works": .boolean, "detail": .text],
+            gives: ConnectionTestResult.shape,
             handler: test
         ),
         Route(
@@ -164,7 +164,7 @@ enum ConnectionRoutes {
         _ = try opened(row, call)
         if PluginManifest.id(in: row.type) != nil { _ = try await call.plugin(withConnectionType: row.type) }
         let (works, detail) = try await ConnectionTrial(row, call).verdict()
-        return .json(JSONValue(members: ["works": .bool(works), "detail": .string(detail)]))
+        return .message(ConnectionTestResult(works: works, detail: detail))
     }
 
     @Sendable

@@ -17,7 +17,7 @@ enum JobPlacementRoutes {
             "Report a runner's address, job types and disks",
             needs: RunnerRoutes.holder,
             audit: .job.readOnly,
-            takes: ["profile": .variables, "tenantId?": .tenant, "isEnding?": .boolean],
+            takes: RunnerProfileRequest.shape,
             note: "For runners",
             handler: report
         ),
@@ -27,7 +27,7 @@ enum JobPlacementRoutes {
             "List what runners have last written to a disk, to tell it from a copy",
             needs: RunnerRoutes.holder,
             audit: .job.readOnly,
-            gives: ["items": [["stamp": .text, "isRunning": .boolean]]],
+            gives: ItemList<ListedDiskStamp>.shape,
             note: "For runners",
             handler: stamps
         ),
@@ -69,28 +69,27 @@ enum JobPlacementRoutes {
             "Make a runner's folders the homes",
             needs: .cluster(.updateSystem),
             audit: .cluster.action("UPDATE"),
-            takes: ["folder?": .name]
+            takes: RunnerHomeRequest.shape
         ) { call in
             let runner = PercentEncoding.decode(call.parameter.utf8)
-            return try await call.perform(Command(MoveHomes(to: runner, folder: call.object().string("folder"))))
+            let folder = try call.message(RunnerHomeRequest.self).folder
+            return try await call.perform(Command(MoveHomes(to: runner, folder: folder)))
         },
     ]
 
     @Sendable
     private static func report(_ call: Call) async throws -> Response {
-        let body = try call.object()
-        let profile = try body.requiredValue("profile")
-        guard profile.count <= textBytes else {
+        let body = try call.message(RunnerProfileRequest.self)
+        guard body.profile.count <= textBytes else {
             throw Problem.invalid("'profile' must have at most \(textBytes) bytes")
         }
         // The same tenants as in its activations.
-        let named = try body.string("tenantId").map { [try RequestObject.checkedTenantID($0)] }
-        let tenantIDs = named ?? call.access?.tenants ?? [defaultTenantID]
+        let tenantIDs = body.tenantID.map { [$0] } ?? call.access?.tenants ?? [defaultTenantID]
         for tenantID in tenantIDs { try call.authorize { try $0.require(tenant: tenantID) } }
         let command = ReportProfile(
-            try limited(profile, by: call.access),
+            try limited(body.profile, by: call.access),
             tenantIDs: tenantIDs.sorted(),
-            isEnding: try body.bool("isEnding") ?? false
+            isEnding: body.isEnding
         )
         return try await call.asNode.perform(Command(command))
     }
@@ -98,14 +97,14 @@ enum JobPlacementRoutes {
     @Sendable
     private static func stamps(_ call: Call) async throws -> Response {
         let disk = PercentEncoding.decode(call.parameter.utf8)
-        var items: [JSONValue] = []
+        var items: [ListedDiskStamp] = []
         // Whoever knows a disk's random id has read it there.
         try await call.seeingAll.forEachRow(of: .runnerProfile, .all([])) { row in
             items += RunnerProfile.stamps(on: disk, of: row, now: SystemClock.now).map {
-                JSONValue(members: ["stamp": .string($0.name), "isRunning": .bool($0.isRunning)])
+                ListedDiskStamp(stamp: $0.name, isRunning: $0.isRunning)
             }
         }
-        return .json(JSONValue(members: ["items": .array(items)]))
+        return .message(ItemList(items))
     }
 
     /// Without the job types that the caller may not activate. Jobs that were forwarded to it would wait for ever.

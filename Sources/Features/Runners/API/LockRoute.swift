@@ -2,7 +2,6 @@ import Basics
 import Gateway
 import HTTPAPI
 import InstanceRecords
-import JSON
 import ProcessEngine
 import Records
 import Runners
@@ -38,8 +37,7 @@ enum LockRoute {
             token = try await acquire(command, call)
             if token == nil, try await freeAbandoned(lock, call) { token = try await acquire(command, call) }
         }
-        let members = JSONValue(members: ["token": token.map { .int($0.counter) } ?? .null, "jobAge": .int(claim.age)])
-        return .json(members)
+        return .message(JobLockAnswer(token: token?.counter, jobAge: claim.age))
     }
 
     private static func acquire(_ command: AcquireLock, _ call: Call) async throws -> Key? {

@@ -1,7 +1,6 @@
 import Basics
 import Gateway
 import HTTPAPI
-import JSON
 import Node
 import StateMachine
 import StateStore
@@ -64,9 +63,7 @@ extension RunnerBacklog {
         needs: .oneOf([.work, .readSystem]),
         audit: .job.readOnly,
         query: ["type? label?": .text, "tenantId?": .tenant],
-        gives: [
-            "total waiting running": .integer, "items": [["type label": .text, "total waiting running": .integer]],
-        ],
+        gives: BacklogReport.shape,
         note: "`type` and `label` take lists. A type may end in `*`, and an empty label means none"
     ) { call in
         try call.checkQuery(["type", "label", "tenantId"])
@@ -91,18 +88,14 @@ extension RunnerBacklog {
             let hasType = types.contains { $0.last == "*" ? item.type.hasPrefix($0.dropLast()) : $0 == item.type }
             return (types.isEmpty || hasType) && (labels.isEmpty || labels.contains(item.label))
         }
-        func counts(of items: [Item], _ writer: inout JSONWriter) {
-            writer.member("total", items.map(\.total).reduce(0, +))
-            writer.member("waiting", items.map(\.waiting).reduce(0, +))
-            writer.member("running", items.map(\.running).reduce(0, +))
+        func counts(of items: [Item]) -> BacklogCounts {
+            BacklogCounts(
+                total: items.map(\.total).reduce(0, +),
+                waiting: items.map(\.waiting).reduce(0, +),
+                running: items.map(\.running).reduce(0, +)
+            )
         }
-        return .object { writer in
-            counts(of: items, &writer)
-            writer.objects("items", items) { writer, item in
-                writer.member("type", item.type)
-                writer.member("label", item.label)
-                counts(of: [item], &writer)
-            }
-        }
+        let listed = items.map { ListedBacklog(type: $0.type, label: $0.label, counts: counts(of: [$0])) }
+        return .message(BacklogReport(counts: counts(of: items), items: listed))
     }
 }

@@ -1,7 +1,6 @@
 import Basics
 import Gateway
 import HTTPAPI
-import JSON
 import Runners
 import StateMachine
 
@@ -19,8 +18,8 @@ enum RunnerListRoutes {
             "Report that a runner is there, or that it ends",
             needs: .oneOf([.work]),
             audit: .job.readOnly,
-            takes: ["token name": .name, "settings?": .variables, "isEnding?": .boolean],
-            gives: ["isPaused": .boolean, "restartKey?": .text],
+            takes: RunnerHeartbeatRequest.shape,
+            gives: RunnerHeartbeatAnswer.shape,
             note: "For runners. `token` is a random text that identifies the process",
             handler: heartbeat
         ),
@@ -42,21 +41,21 @@ enum RunnerListRoutes {
 
     @Sendable
     private static func heartbeat(_ call: Call) async throws -> Response {
-        let body = try call.object()
-        let (token, name) = (try body.requiredString("token"), try body.requiredString("name"))
-        guard max(token.utf8.count, name.utf8.count) <= nameBytes else {
+        let body = try call.message(RunnerHeartbeatRequest.self)
+        guard max(body.token.utf8.count, body.name.utf8.count) <= nameBytes else {
             throw Problem.invalid("'token' and 'name' must have at most \(nameBytes) bytes")
         }
-        let settings = body.has("settings") ? try body.requiredValue("settings") : Array("{}".utf8)
-        guard settings.count <= settingsBytes, settings.first == UInt8(ascii: "{") else {
+        guard body.settings.count <= settingsBytes, body.settings.first == UInt8(ascii: "{") else {
             throw Problem.invalid("'settings' must be an object of at most \(settingsBytes) bytes")
         }
-        let isEnding = try body.bool("isEnding") ?? false
-        let command = ReportRunner(token: token, runner: name, settings: settings, isEnding: isEnding)
+        let command = ReportRunner(
+            token: body.token,
+            runner: body.name,
+            settings: body.settings,
+            isEnding: body.isEnding
+        )
         let isPaused = if case .made = try await call.submitFurther(Command(command)) { true } else { false }
-        return .object { writer in
-            writer.member("isPaused", isPaused)
-            if let key = call.services[RunnerRestarts.self]?.key(for: name) { writer.member("restartKey", key) }
-        }
+        let restartKey = call.services[RunnerRestarts.self]?.key(for: body.name)
+        return .message(RunnerHeartbeatAnswer(isPaused: isPaused, restartKey: restartKey))
     }
 }

@@ -3,7 +3,6 @@ import AlarmsFeature
 import Basics
 import Gateway
 package import HTTPAPI
-import JSON
 package import ProcessEngine
 package import Runners
 import StateMachine
@@ -34,8 +33,8 @@ enum RunnerRoutes {
             "Read or replace the checkpoint of a job",
             needs: holder,
             audit: .job.folded,
-            takes: ["jobLeaseToken": .name, "checkpoint?": .text],
-            gives: ["checkpoint": .text.orNull, "createdAt": .integer],
+            takes: JobCheckpointRequest.shape,
+            gives: JobCheckpointAnswer.shape,
             note: "A later attempt resumes from it. At most 4 KiB",
             handler: checkpoint
         ),
@@ -49,7 +48,7 @@ enum RunnerRoutes {
                 "jobLeaseToken name": .name, "action?": .words(["acquire", "release"]), "holder?": .text,
                 "permits?": .integer(in: 1...Int64(AcquireLock.permitLimit)), "timeToLive?": .integer(from: 1),
             ],
-            gives: ["token": .integer.orNull, "jobAge": .integer],
+            gives: JobLockAnswer.shape,
             note: "`token` is null while another holds the lock",
             handler: LockRoute.handle
         ),
@@ -60,11 +59,8 @@ enum RunnerRoutes {
             "Raise or clear an alarm for a job",
             needs: holder,
             audit: .job.folded,
-            takes: [
-                "jobLeaseToken name": .name, "action?": .words(["raise", "clear"]), "summary?": .text,
-                "severity?": .words(Severity.allCases.map(\.name)),
-            ],
-            gives: ["id": .text],
+            takes: JobAlarmRequest.shape,
+            gives: JobAlarmAnswer.shape,
             handler: alarm
         ),
     ]
@@ -90,39 +86,38 @@ enum RunnerRoutes {
 
     @Sendable
     private static func checkpoint(_ call: Call) async throws -> Response {
-        let body = try call.object()
-        let text = try body.string("checkpoint")
-        guard (text?.utf8.count ?? 0) <= JobCheckpoint.sizeLimit else {
+        let body = try call.message(JobCheckpointRequest.self)
+        guard (body.checkpoint?.utf8.count ?? 0) <= JobCheckpoint.sizeLimit else {
             throw Problem.invalid("'checkpoint' must have at most \(JobCheckpoint.sizeLimit) bytes")
         }
-        let command = Command(KeepCheckpoint(try call.lease(in: body), text: text))
+        let lease = JobLeaseReference(try call.key("jobKey"), token: body.leaseToken)
+        let command = Command(KeepCheckpoint(lease, text: body.checkpoint))
         guard let kept = try await call.submitFurther(command).as(JobCheckpoint.self) else {
             throw Call.unexpectedAnswer(KeepCheckpoint.name)
         }
-        let stored: JSONValue = kept.text.map { .string($0) } ?? .null
-        return .json(JSONValue(members: ["checkpoint": stored, "createdAt": .int(kept.createdAt.rawValue)]))
+        return .message(JobCheckpointAnswer(checkpoint: kept.text, createdAt: kept.createdAt.rawValue))
     }
 
     // MARK: Alarms
 
     @Sendable
     private static func alarm(_ call: Call) async throws -> Response {
-        let body = try call.object()
-        let claim = try await call.claim(in: body, kind: "alarm")
-        let name = try body.requiredString("name")
+        let object = try call.object()
+        let claim = try await call.claim(in: object, kind: "alarm")
+        let body = try JobAlarmRequest(request: object)
+        let name = body.name
         // Without a dot in names, no tenant's alarm can be taken for another's.
         guard Finding.isName(name), !name.contains(".") else {
             let found = Problem.quoted(name)
             throw Problem.invalid("'name' must have up to 64 letters, digits, '-' and '_', but is \(found)")
         }
-        let severity = try body.word("severity", of: Severity.allCases.map(\.name))
         let finding = AlarmKind.process.finding(
-            Severity.allCases.first { $0.name == severity } ?? .warning,
+            Severity.allCases.first { $0.name == body.severity } ?? .warning,
             claim.tenantID == defaultTenantID ? name : "\(claim.tenantID).\(name)",
-            try body.string("summary") ?? "Instance \(claim.processInstanceKey) of '\(claim.processID)' asks for help."
+            body.summary ?? "Instance \(claim.processInstanceKey) of '\(claim.processID)' asks for help."
         )
         var changes = [AlarmChange.gone(alarm: finding.id), .clear(alarm: finding.id)]
-        if try body.word("action", of: ["raise", "clear"]) != "clear" {
+        if body.action != "clear" {
             let others = try call.health().board.registry.alarms.filter {
                 $0.isOpen && $0.finding.kind == finding.kind && $0.name != finding.id
             }
@@ -131,7 +126,7 @@ enum RunnerRoutes {
         }
         let answer = try await call.submitAsNode(ChangeAlarms(changes, at: try call.health().board.now))
         if case .rejected(let rejection) = answer { throw Call.rejected(rejection, ChangeAlarms.name) }
-        return .json(JSONValue(members: ["id": .string(finding.id)]))
+        return .message(JobAlarmAnswer(id: finding.id))
     }
 
     /// Refuses one alarm too many. Alarms are given by their sources, which have the tenant before the last dot.

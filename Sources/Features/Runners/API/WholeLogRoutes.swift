@@ -2,7 +2,6 @@ import Basics
 import Foundation
 import Gateway
 import HTTPAPI
-import JSON
 import ProcessEngine
 import Runners
 
@@ -28,15 +27,7 @@ enum WholeLogRoutes {
             "List the parts of whole logs that the nodes have",
             needs: .login,
             query: ["key?": .key],
-            gives: [
-                "items": [
-                    [
-                        "name processDefinitionId elementId tenantId": .text, "nodeId attempt offset": .integer,
-                        "jobKey processInstanceKey": .key,
-                    ]
-                ],
-                "page": ["totalItems": .integer], "silentNodes": [.integer],
-            ],
+            gives: LogPartList.shape,
             note: "`key` is that of a job or an instance",
             handler: list
         ),
@@ -103,20 +94,19 @@ enum WholeLogRoutes {
         let items = found.filter { mayRead($0, call) }
             .sorted { ($0.jobKey, $0.attempt, $0.offset, $0.node) < ($1.jobKey, $1.attempt, $1.offset, $1.node) }
             .map { part in
-                JSONValue(members: [
-                    "name": .string(part.name), "nodeId": .int(Int64(clamping: part.node)),
-                    "jobKey": .string("\(part.jobKey)"), "attempt": .int(part.attempt), "offset": .int(part.offset),
-                    "processInstanceKey": .string("\(part.instanceKey)"),
-                    "processDefinitionId": .string(part.processID),
-                    "elementId": .string(part.elementID), "tenantId": .string(part.tenantID),
-                ])
+                ListedLogPart(
+                    name: part.name,
+                    nodeID: Int64(clamping: part.node),
+                    jobKey: "\(part.jobKey)",
+                    attempt: part.attempt,
+                    offset: part.offset,
+                    instanceKey: "\(part.instanceKey)",
+                    processID: part.processID,
+                    elementID: part.elementID,
+                    tenantID: part.tenantID
+                )
             }
-        return .json(
-            JSONValue(members: [
-                "items": .array(items), "page": JSONValue(members: ["totalItems": .int(Int64(items.count))]),
-                "silentNodes": .array(silent.map { .int(Int64(clamping: $0)) }),
-            ])
-        )
+        return .message(LogPartList(list: CountedList(items), silentNodes: silent.map { Int64(clamping: $0) }))
     }
 
     @Sendable

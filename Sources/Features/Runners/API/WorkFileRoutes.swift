@@ -2,7 +2,6 @@ import Basics
 import Gateway
 import HTTPAPI
 import InstanceRecords
-import JSON
 import Objects
 import ObjectsFeature
 import Records
@@ -60,7 +59,7 @@ enum WorkFileRoutes {
             "List the files of a run",
             needs: .oneOf([.readInstance]),
             audit: .processInstance,
-            gives: ["items": [["name": .text, "size": .integer]], "hasMore": .boolean],
+            gives: WorkFileList.shape,
             note: "The first \(listLimit) by name. The files of a called process belong to its root instance",
             handler: list
         ),
@@ -114,8 +113,8 @@ enum WorkFileRoutes {
         let rows = try await call.seeingAll.page(request).rows
         let items = rows.prefix(listLimit).map { row in
             let own = String(decoding: row.text("name", of: view).utf8.dropFirst(prefix.name.utf8.count), as: UTF8.self)
-            return JSONValue(members: ["name": .string(own), "size": .int(row.integer("size", of: view) ?? 0)])
+            return ListedWorkFile(name: own, size: row.integer("size", of: view) ?? 0)
         }
-        return .json(JSONValue(members: ["items": .array(items), "hasMore": .bool(rows.count > listLimit)]))
+        return .message(WorkFileList(items: items, hasMore: rows.count > listLimit))
     }
 }

@@ -211,11 +211,12 @@ struct ConnectionsCommand: AsyncParsableCommand, Noun {
                 let answer = try await session.connection.send(
                     ConnectionsCommand.request(.post, self.name, "/test", in: session)
                 )
-                guard answer.member("works")?.boolValue == true else {
-                    throw ClientFailure.refused("connection \(self.name) does not work: \(answer.text("detail"))")
+                let result = answer.read(as: ConnectionTestResult.self)
+                guard result.works else {
+                    throw ClientFailure.refused("connection \(self.name) does not work: \(result.detail)")
                 }
                 try session.show(answer) {
-                    [TerminalText.sanitized("connection \(self.name) works: \(answer.text("detail"))")]
+                    [TerminalText.sanitized("connection \(self.name) works: \(result.detail)")]
                 }
             }
         }

@@ -53,9 +53,8 @@ struct SetHomeCommand: AsyncParsableCommand {
     var folder: String?
 
     func run() async throws {
-        let body = JSONFields(texts: [
-            "folder": self.folder.map { "/" + $0.split(separator: "/").joined(separator: "/") }
-        ])
+        let folder = self.folder.map { "/" + $0.split(separator: "/").joined(separator: "/") }
+        let body = JSONFields(RunnerHomeRequest(folder: folder))
         try await self.runner.send("home", body, saying: "is now the home of \(self.folder ?? "its folders")")
     }
 }

@@ -29,14 +29,14 @@ struct WholeLogs {
 
     mutating func find(key: String?, process: String?, element: String?) async throws {
         let answer = try await self.session.connection.send(Self.request(key.map { "?key=\($0)" } ?? ""))
-        for node in answer.member("silentNodes")?.arrayValue ?? [] {
-            Console.note(
-                "node \(node.compactText) is not responding, so the middle of long logs that it stores is missing"
-            )
+        for node in answer.read(as: LogPartList.self).silentNodes {
+            Console.note("node \(node) is not responding, so the middle of long logs that it stores is missing")
         }
-        let wanted = ["processDefinitionId": process, "elementId": element, "tenantId": self.session.connection.tenant]
-        let fitting = (answer.member("items")?.arrayValue ?? []).filter { part in
-            wanted.allSatisfy { $1 == nil || part.text($0) == $1 }
+        let tenant = self.session.connection.tenant
+        let fitting = (answer.member("items")?.arrayValue ?? []).filter { item in
+            let part = item.read(as: ListedLogPart.self)
+            let wanted = [(process, part.processID), (element, part.elementID), (tenant, part.tenantID)]
+            return wanted.allSatisfy { $0 == nil || $0 == $1 }
         }
         self.parts = Dictionary(grouping: fitting, by: Self.heading)
     }
@@ -63,7 +63,7 @@ struct WholeLogs {
         var (position, hasGap, hasEnd) = (0, false, false)
         let name = TerminalText.sanitized(Self.heading(of: parts[0]).dropFirst(3).description)
         for part in parts {
-            var offset = part.member("offset")?.integerValue ?? 0
+            var offset = Int(part.read(as: ListedLogPart.self).offset)
             if offset > position {
                 Console.note("\(name): bytes \(position + 1) to \(offset) of the whole log are not there")
                 (position, hasGap) = (offset, true)
@@ -85,7 +85,7 @@ struct WholeLogs {
     private func read(_ part: JSONValue, _ take: ([UInt8]) throws -> Void) async throws {
         var (frames, start) = (FrameStream(), 0)
         while !frames.isDamaged {
-            let request = Self.request("/\(part.text("name").percentEncoded)?from=\(start)")
+            let request = Self.request("/\(part.read(as: ListedLogPart.self).name.percentEncoded)?from=\(start)")
             let bytes: [UInt8]
             do {
                 bytes = try await self.session.connection.response(to: request).body

@@ -78,7 +78,8 @@ enum SubscriptionRequest {
         settings.webhookURL = webhook.url
         settings.concurrency = webhook.concurrency ?? settings.concurrency
         settings.maxAttempts = webhook.maxAttempts ?? settings.maxAttempts
-        settings.retryDelay = try duration("retryDelay", webhook.retryDelay, from: "10ms", to: "1h") ?? settings.retryDelay
+        settings.retryDelay =
+            try duration("retryDelay", webhook.retryDelay, from: "10ms", to: "1h") ?? settings.retryDelay
         settings.timeout = try duration("timeout", webhook.timeout, from: "100ms", to: "5m") ?? settings.timeout
         if webhook.onClientError == "DEAD_LETTER" { settings.givesUpOnClientErrors = true }
         settings.headers = webhook.headers.map { String(decoding: $0.serialized(), as: UTF8.self) }

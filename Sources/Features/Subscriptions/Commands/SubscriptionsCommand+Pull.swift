@@ -58,7 +58,11 @@ extension SubscriptionsCommand {
                     if !progress.hasMore, !follow, wait == nil || events.isEmpty && patience <= Self.longPoll { break }
                 }
                 if let printed {
-                    _ = try await send("/acknowledgement", JSONFields(EventAcknowledgement(cursor: printed)), in: session)
+                    _ = try await send(
+                        "/acknowledgement",
+                        JSONFields(EventAcknowledgement(cursor: printed)),
+                        in: session
+                    )
                 }
                 guard isComplete else {
                     let message = "some groups are unavailable, so more events may be waiting; pull again later"
