@@ -191,7 +191,7 @@ let targets: [Target] = [
     // MARK: Cluster
 
     .library("Cluster/BackupCore", .hot, uses: ["RaftCore", "StateMachine"]),
-    .library("Cluster/ClusterCertificates", uses: ["System"]),
+    .library("Cluster/ClusterCertificates", uses: ["Basics", "System"]),
     .library("Cluster/ClusterTransport", uses: ["Networking", "Protobuf", "RaftCore"], exclude: ["Wire/Wire.proto"]),
     .library("Cluster/Comparison", .hot, uses: ["StateMachine"]),
     .library("Cluster/Gateway", .serving, uses: ["Comparison"]),

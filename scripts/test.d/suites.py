@@ -20,10 +20,8 @@ RELEASE_BINARY = GIVEN_RELEASE or ".build/release/thalweg"
 BROWSER = "Web/ConsoleTests/browser"
 
 # Swift test targets that use sockets, clocks or servers. All others only compute.
-IN_PROCESS = "(BuiltInJobs|ClusterTransport|CommandLineClient|HTTPAPI|Networking|Node|NodeService|OutboundHTTP|ProcessKit)Tests"
-NETWORK_TESTS = (
-    "ClusterTransportTests GRPCMessagesTests HTTPFramingTests NetworkingTests OutboundHTTPTests ProtobufTests"
-)
+IN_PROCESS = "(BuiltInJobs|ClusterTransport|CommandLineClient|HTTPAPI|Networking|Node|NodeService)Tests"
+NETWORK_TESTS = "ClusterTransportTests GRPCTests NetworkingTests"
 AS_PROCESSES = "DrillsTests|EndToEndTests"
 # About half of the computation runs in a second process. JSONTests has an exit test, after which Swift Testing spins on
 # one core while any ended child is not waited for, so no target that starts programs belongs here.

@@ -9,8 +9,8 @@ import Testing
 /// A server on loopback that runs a script for each connection, on a thread of its own.
 final class RawServer: Sendable {
     struct Security: Sendable {
-        var certificate = ServerCertificate.server
-        var clientAuthority: ServerCertificate?
+        var certificate = TestIdentity.server
+        var clientAuthority: TestIdentity?
         var speaksHTTP2 = false
     }
 
@@ -195,9 +195,9 @@ final class RawServer: Sendable {
 }
 
 /// A self-signed certificate for `localhost`.
-struct ServerCertificate: Sendable {
-    static let server = ServerCertificate("server")
-    static let client = ServerCertificate("client")
+struct TestIdentity: Sendable {
+    static let server = TestIdentity("server")
+    static let client = TestIdentity("client")
 
     /// The certificate and its key.
     let text: String
@@ -235,7 +235,7 @@ extension OutboundClient {
                 readTimeout: readTimeout,
                 idleTimeout: idleTimeout,
                 connections: connections,
-                security: ClientSecurity(authorities: ServerCertificate.server.text),
+                security: ClientSecurity(authorities: TestIdentity.server.text),
                 proxies: proxies
             )
         )

@@ -26,7 +26,7 @@ import Testing
         let cases: [(OutboundRequest, String)] = [
             (Self.request(secure.url, ClientSecurity()), "'CN=server' is not trusted"),
             (
-                Self.request(secure.url, ClientSecurity(trustsSystem: false, authorities: ServerCertificate.client.text)),
+                Self.request(secure.url, ClientSecurity(trustsSystem: false, authorities: TestIdentity.client.text)),
                 "'CN=server' is not trusted"
             ),
             (Self.request(secure.url, ClientSecurity(authorities: "no PEM")), "Cannot read PEM certificates"),
@@ -51,7 +51,7 @@ import Testing
         _ isAccepted: Bool
     ) async throws {
         // An address as the common name counts for nothing.
-        let certificate = ServerCertificate("127.0.0.1", for: names)
+        let certificate = TestIdentity("127.0.0.1", for: names)
         let server = try RawServer(security: .init(certificate: certificate))
         defer { server.stop() }
         let request = Self.request("https://\(host):\(server.port)", ClientSecurity(authorities: certificate.text))
@@ -70,7 +70,7 @@ import Testing
         ("*.corp", "corp", false), ("api*.corp.test", "web.corp.test", false),
     ])
     func `a wildcard stands for one label or its end`(_ name: String, _ host: String, _ isAccepted: Bool) async throws {
-        let certificate = ServerCertificate("server", for: "DNS:\(name)")
+        let certificate = TestIdentity("server", for: "DNS:\(name)")
         let server = try RawServer(security: .init(certificate: certificate))
         defer { server.stop() }
         var settings = OutboundClient.Settings(security: ClientSecurity(authorities: certificate.text), proxies: .none)
@@ -82,7 +82,7 @@ import Testing
     }
 
     @Test func `trusted certificates are parsed once`() throws {
-        let own = ServerCertificate.server.text
+        let own = TestIdentity.server.text
         let store = try ClientSecurity(authorities: own).trustStore()
 
         #expect(try ClientSecurity(authorities: own).trustStore() === store)
@@ -93,16 +93,16 @@ import Testing
         let server = try RawServer(security: .init(clientAuthority: .client))
         defer { server.stop() }
         func request(_ identity: TLSIdentity?) -> OutboundRequest {
-            var security = ClientSecurity(authorities: ServerCertificate.server.text)
+            var security = ClientSecurity(authorities: TestIdentity.server.text)
             security.identity = identity
             return Self.request(server.url, security)
         }
-        let withoutKey = TLSIdentity(certificate: ServerCertificate.client.pem, key: ServerCertificate.server.pem)
+        let withoutKey = TLSIdentity(certificate: TestIdentity.client.pem, key: TestIdentity.server.pem)
 
-        #expect(try await client.text(request(ServerCertificate.client.identity)) == "ok")
+        #expect(try await client.text(request(TestIdentity.client.identity)) == "ok")
         #expect(await client.failure(request(withoutKey))?.isUnsent == true)
         #expect(await client.failure(request(nil))?.reason == .tls(.clientRefused))
-        #expect(await client.failure(request(ServerCertificate.server.identity))?.reason == .tls(.clientRefused))
+        #expect(await client.failure(request(TestIdentity.server.identity))?.reason == .tls(.clientRefused))
 
         #expect(server.requests.count == 1)
         #expect(throws: PEMFailure.self) { try withoutKey.checkForClient() }
@@ -189,15 +189,15 @@ import Testing
     }
 
     @Test func `damaged certificates and keys are found`() throws {
-        let text = ServerCertificate.server.text
+        let text = TestIdentity.server.text
         let damaged = "-----BEGIN CERTIFICATE-----\nAAAA\n-----END CERTIFICATE-----\n"
 
-        try ServerCertificate.server.identity.checkForClient()
+        try TestIdentity.server.identity.checkForClient()
         for bad in ["", "ca.pem", damaged, text + "\n" + damaged] {
             #expect(throws: PEMFailure.self) { try PEMText(bad.utf8, named: "it").checkCertificates() }
         }
         for bad in ["", damaged] {
-            let identity = TLSIdentity(certificate: ServerCertificate.server.pem, key: PEMText(bad.utf8, named: "it"))
+            let identity = TLSIdentity(certificate: TestIdentity.server.pem, key: PEMText(bad.utf8, named: "it"))
             #expect(throws: PEMFailure.self) { try identity.checkForClient() }
         }
     }

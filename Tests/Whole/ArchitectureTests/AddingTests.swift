@@ -46,7 +46,7 @@ import Testing
     }
 
     @Test func `a feature is instantiated only in the list of features`() throws {
-        let features = try Project.targets().filter { $0.layer == "Features" && $0.name.hasSuffix("Feature") }
+        let features = try Project.targets().filter(\.isFeature)
 
         #expect(try Self.files(naming: features.map { " \($0.name)()" }) == ["InstalledFeatures.swift"])
     }

@@ -20,12 +20,9 @@ import Testing
 
     /// Pure targets beside the features' models.
     private static let pureCores: Set<String> = [
-        "BackupCore", "BPMNModel", "BPMNParsing", "Checksum", "ClusterState", "Comparison", "Compression", "DMN",
-        "Encodings", "FEEL", "FEELChecking",
-        "Forms", "Gateway", "Hashing", "Health", "Identifiers", "InstanceRecords", "JobSchema", "JSON",
-        "JSONSchema", "Linearizability",
-        "Outcomes", "RaftCore", "Randomness", "Records", "ReplicaCore", "StateMachine", "Suggestions", "XMLReading",
-        "Bundles", "ChangeRules", "ModelEditing", "PluginManifest", "ServiceDescriptions", "TextFiles",
+        "BackupCore", "Basics", "BPMNModel", "BPMNParsing", "Bundles", "ChangeRules", "Comparison", "DMN", "FEEL",
+        "FEELChecking", "Forms", "Gateway", "InstanceRecords", "JobSchema", "JSON", "JSONSchema", "Linearizability",
+        "RaftCore", "Records", "ReplicaCore", "ServiceDescriptions", "StateMachine", "XMLReading",
     ]
 
     /// Libraries in C of which pure targets call only functions of their input.
@@ -41,17 +38,37 @@ import Testing
         try Project.targets().filter { $0.folder.hasPrefix("Sources/") }
     }
 
-    @Test func `the manifest lists exactly the targets that each target imports`() throws {
-        let targets = try Self.sourceTargets()
-        let ours = Set(targets.map(\.name))
-        let files = Dictionary(grouping: try Project.files(in: "Sources"), by: \.target)
-        #expect(targets.count > 50)
-        #expect(files[""]?.map(\.path) == nil, "these files are in no target")
-        for target in targets {
-            guard let own = files[target.name] else { continue }
-            let imported = Set(own.flatMap(\.imports)).intersection(ours)
-            #expect(imported.symmetricDifference(target.uses).isEmpty, "correct 'uses' of \(target.name)")
+    @Test func `the manifest lists exactly the imports that are not implied`() throws {
+        let (targets, imports) = (try Project.targets(), try Project.imports())
+        var implied: [String: Set<String>] = ["InstalledFeatures": Set(targets.filter(\.isFeature).map(\.name))]
+        for feature in targets where feature.isFeature {
+            let model = targets.filter { $0.folder == "\(feature.folder)/Model" }.map(\.name)
+            implied[feature.name] = Set(model + ["FeatureKit"])
         }
+        var known: [String: Set<String>] = [:]
+        func direct(_ name: String) -> Set<String> { imports[name, default: []].union(implied[name] ?? []) }
+        func indirect(_ name: String) -> Set<String> {
+            let found = known[name] ?? Set(direct(name).flatMap { direct($0).union(indirect($0)) })
+            known[name] = found
+            return found
+        }
+        #expect(targets.count > 50)
+        #expect(try Project.files(in: "Sources").filter(\.target.isEmpty).map(\.path) == [], "these are in no target")
+        for target in targets {
+            let needed = direct(target.name).subtracting(implied[target.name] ?? []).subtracting(indirect(target.name))
+            #expect(target.uses == needed, "'uses' of \(target.name) must be \(needed.sorted())")
+        }
+    }
+
+    @Test func `a feature is its model and one more target`() throws {
+        let further = try Self.sourceTargets().filter { target in
+            target.layer == "Features" && target.folder.split(separator: "/").count > 3
+                && !target.folder.hasSuffix("/Model")
+        }
+        // docs/architecture.md gives the reasons.
+        let exceptions = ["BPMNParsing", "Bundles", "CPluginKit", "ChangeRules", "LakeTables", "ServiceDescriptions"]
+
+        #expect(further.map(\.name).sorted() == exceptions)
     }
 
     @Test func `the manifest names no outside package`() throws {
@@ -61,14 +78,14 @@ import Testing
     }
 
     @Test func `imports go down the layers, so nothing below the features knows one`() throws {
-        let targets = try Self.sourceTargets()
+        let (targets, imports) = (try Self.sourceTargets(), try Project.imports())
         let layerOf = Dictionary(uniqueKeysWithValues: targets.map { ($0.name, $0.layer) })
         for target in targets {
             var allowed = try #require(Self.layers[target.layer], "\(target.folder) is in no layer").union([
                 target.layer
             ])
             if Self.developmentTools.contains(target.name) { allowed.insert("TestKits") }
-            for used in target.uses {
+            for used in imports[target.name] ?? [] {
                 #expect(allowed.contains(layerOf[used] ?? ""), "\(target.folder) imports \(used)")
             }
         }
@@ -77,10 +94,13 @@ import Testing
     @Test func `feature folders do not import each other, directly or through others`() throws {
         let targets = try Self.sourceTargets().filter { $0.layer == "Features" }
         let folderOf = Dictionary(uniqueKeysWithValues: targets.map { ($0.name, $0.folder.split(separator: "/")[2]) })
+        let used = try Project.imports()
         var imports: [Substring: Set<Substring>] = [:]
         for target in targets {
             let own = try #require(folderOf[target.name])
-            imports[own, default: []].formUnion(target.uses.compactMap { folderOf[$0] }.filter { $0 != own })
+            imports[own, default: []].formUnion(
+                (used[target.name] ?? []).compactMap { folderOf[$0] }.filter { $0 != own }
+            )
         }
         #expect(imports["Services"]?.contains("Processes") == true)
         // Folders that import no remaining one are in no cycle.
@@ -100,15 +120,18 @@ import Testing
 
     @Test func `every feature is in the one list, and no feature imports that list`() throws {
         let targets = try Self.sourceTargets()
-        let features = targets.filter { $0.layer == "Features" && $0.name.hasSuffix("Feature") }.map(\.name)
+        let features = targets.filter(\.isFeature).map(\.name)
         let list = try #require(targets.first { $0.name == "InstalledFeatures" })
 
         #expect(list.layer == "Tools")
-        #expect(features.count >= 10 && list.uses.isSuperset(of: features))
+        #expect(features.count >= 10)
+        #expect(try Set(features).subtracting(Project.imports()[list.name] ?? []) == [])
     }
 
     @Test func `only the executable imports the importer of format 1`() throws {
-        #expect(try Self.sourceTargets().filter { $0.uses.contains("LegacyImport") }.map(\.name) == ["thalweg"])
+        let importers = try Project.files(in: "Sources").filter { $0.imports.contains("LegacyImport") }
+
+        #expect(Set(importers.map(\.target)) == ["thalweg"])
     }
 
     @Test func `only wrappers see the C libraries, and only stores see SQLite's wrapper`() throws {
@@ -133,7 +156,7 @@ import Testing
                         "Authentication", "ClusterCertificates", "Encryption", "Hashing",
                         "Networking", "ObjectsFeature", "OutboundHTTP", "PEM", "PluginHost", "ProcessKit",
                     ]
-                    #expect(users.contains(file.target), "\(file.path)")
+                    #expect(users.contains(file.part), "\(file.path)")
                 default: break
                 }
             }

@@ -9,7 +9,8 @@ enum Project {
         var name: String
         /// From the root, like "Sources/Features/Objects/Model".
         var folder: String
-        /// The targets of ours that the manifest lets it use.
+        var isFeature: Bool
+        /// The targets that the manifest lists for it.
         var uses: Set<String>
 
         /// "Base", "Cluster" …
@@ -24,6 +25,9 @@ enum Project {
         var lines: [Substring]
         /// The modules that it imports.
         var imports: [String]
+
+        /// Its target, or its folder in a target that collects unrelated ones.
+        var part: String { ["Basics", "System"].contains(target) ? String(path.split(separator: "/")[3]) : target }
 
         func has(any words: [String]) -> Bool { words.contains { strstr(text, $0) != nil } }
 
@@ -41,14 +45,36 @@ enum Project {
 
     private static func readManifest() throws -> [Target] {
         let manifest = try String(contentsOf: root.appending(path: "Package.swift"), encoding: .utf8)
-        return manifest.matches(of: /\n    \.(library|program|clang|system|tests)\(\s*"([^"]+)"([^)]*)\)/).map {
-            match in
-            let (_, kind, folder, rest) = match.output
-            let top = kind == "tests" ? "Tests" : kind == "system" ? "Sources/Base" : "Sources"
-            let name = rest.firstMatch(of: /named: "([^"]+)"/)?.1 ?? folder.split(separator: "/").last ?? ""
+        let entry = /\n    \.(library|program|clang|system|tests|model|feature)\(\s*"([^"]+)"([^)]*)\)/
+        return manifest.matches(of: entry).map { match in
+            let (_, kind, path, rest) = match.output
+            let folder =
+                switch kind {
+                case "tests": "Tests/\(path)"
+                case "model": "Sources/Features/\(path)/Model"
+                case "feature": "Sources/Features/\(path)"
+                default: "Sources/\(path)"
+                }
+            let usual = kind == "feature" ? path + "Feature" : path.split(separator: "/").last ?? ""
+            let name = rest.firstMatch(of: /named: "([^"]+)"/)?.1 ?? usual
             let uses = rest.firstMatch(of: /uses: \[([^\]]*)\]/)?.1.matches(of: /"([^"]+)"/).map { String($0.1) }
-            return Target(name: String(name), folder: "\(top)/\(folder)", uses: Set(uses ?? []))
+            return Target(name: String(name), folder: folder, isFeature: kind == "feature", uses: Set(uses ?? []))
         }
+    }
+
+    /// For each target, the targets of ours that its files import.
+    static func imports() throws -> [String: Set<String>] {
+        let map = try String(
+            contentsOf: root.appending(path: "Sources/Base/CLibraries/module.modulemap"),
+            encoding: .utf8
+        )
+        let libraries = Set(map.matches(of: /module (\w+)/).map { String($0.1) })
+        var imports = Dictionary(uniqueKeysWithValues: try targets().map { ($0.name, Set<String>()) })
+        for file in try files(in: "Sources") + files(in: "Tests") {
+            let imported = file.imports.map { libraries.contains($0) ? "CLibraries" : $0 }.filter { imports[$0] != nil }
+            imports[file.target]?.formUnion(imported)
+        }
+        return imports
     }
 
     private static let sources = Result { try read("Sources") }
@@ -86,7 +112,7 @@ enum Project {
             let words = line.split(separator: " ")
             guard let position = words.firstIndex(of: "import"), words.count > position + 1 else { return nil }
             let modifiers: Set<Substring> = [
-                "package", "public", "internal", "private", "fileprivate", "@preconcurrency", "@_exported",
+                "package", "public", "internal", "private", "fileprivate", "@preconcurrency", "@_exported", "@testable",
             ]
             guard words.prefix(position).allSatisfy({ modifiers.contains($0) }) else { return nil }
             let kinds: Set<Substring> = ["struct", "class", "enum", "protocol", "func", "typealias", "var", "let"]
