@@ -157,12 +157,6 @@ package struct Violation: Hashable, Sendable, CustomStringConvertible {
     package var description: String {
         "\(self.pointer.isEmpty ? "the value" : self.pointer.clipped(300)) \(self.message)"
     }
-
-    package var json: JSONValue {
-        JSONValue(members: [
-            "pointer": .string(self.pointer), "rule": .string(self.rule), "message": .string(self.message),
-        ])
-    }
 }
 
 package struct Validation: Sendable {

@@ -23,16 +23,16 @@ package struct BreakageOption: ParsableArguments {
     /// Prints the objections that are accepted.
     ///
     /// - Throws: if there are others.
-    package static func judge(_ objections: [JSONValue], accepting accepted: [Breakage]) throws(ClientFailure) {
-        let open = objections.filter { objection in !accepted.contains { $0.rawValue == objection.text("name") } }
+    package static func judge(_ objections: [ListedObjection], accepting accepted: [Breakage]) throws(ClientFailure) {
+        let open = objections.filter { objection in !accepted.contains { $0.rawValue == objection.name } }
         guard !open.isEmpty else {
             for objection in objections {
-                Console.note(TerminalText.sanitized("accepted: " + objection.text("message")))
+                Console.note(TerminalText.sanitized("accepted: " + objection.message))
             }
             return
         }
-        let options = Set(open.map { "--accept " + $0.text("name") }).sorted().joined(separator: " ")
-        let reasons = open.map { $0.text("message") + ". " }.joined()
+        let options = Set(open.map { "--accept " + $0.name }).sorted().joined(separator: " ")
+        let reasons = open.map { $0.message + ". " }.joined()
         throw .refused(
             "Nothing was changed, because it would break running work. \(reasons)To go on all the same, add \(options)"
         )
@@ -41,11 +41,11 @@ package struct BreakageOption: ParsableArguments {
 
 extension Session {
     /// What a deployment would break; nil if the server does not tell.
-    package func objections(to form: MultipartForm) async throws -> [JSONValue]? {
+    package func objections(to form: MultipartForm) async throws -> [ListedObjection]? {
         try await objections(at: "/deployments/check", .multipart(form), about: "deployment")
     }
 
-    func objections(toDeleting key: KeyArgument) async throws -> [JSONValue]? {
+    func objections(toDeleting key: KeyArgument) async throws -> [ListedObjection]? {
         try await objections(
             at: "/resources/\(key)/deletion/check",
             .json(JSONFields().value),
@@ -54,7 +54,7 @@ extension Session {
     }
 
     private func objections(at path: String, _ body: APIRequest.Body, about subject: String) async throws
-        -> [JSONValue]?
+        -> [ListedObjection]?
     {
         let request = APIRequest(
             method: .post,
@@ -65,8 +65,8 @@ extension Session {
             subject: subject
         )
         do {
-            return try await withProgress({ "checking" }) { try await connection.send(request) }.member("objections")?
-                .arrayValue
+            let answer = try await withProgress({ "checking" }) { try await connection.send(request) }
+            return answer.read(as: ObjectionList.self).objections
         } catch let failure as ClientFailure where [400, 403, 404, 405].contains(failure.status ?? 0) {
             // The request itself will be refused with a better reason, or the node is of an earlier release.
             return nil

@@ -1,21 +1,26 @@
-import HTTPAPI
-import ProcessesFeature
+package import HTTPAPI
 
-struct ObjectionList: APIMessage {
-    var objections: [ListedObjection] = []
+/// What a deployment or a deletion would break.
+package struct ObjectionList: APIMessage {
+    package var objections: [ListedObjection] = []
 
-    mutating func fields(_ visitor: inout MessageVisitor) {
+    package init() {}
+    package init(_ objections: [ListedObjection]) { self.objections = objections }
+
+    package mutating func fields(_ visitor: inout MessageVisitor) {
         visitor.field("objections", &self.objections, .list(.message))
     }
 }
 
-struct ListedObjection: APIMessage {
-    var name = ""
-    var message = ""
-    var connection: String?
-    var processID: String?
+package struct ListedObjection: APIMessage {
+    package var name = ""
+    package var message = ""
+    package var connection: String?
+    package var processID: String?
 
-    mutating func fields(_ visitor: inout MessageVisitor) {
+    package init() {}
+
+    package mutating func fields(_ visitor: inout MessageVisitor) {
         visitor.field("name", &self.name, .words(Breakage.allCases.map(\.rawValue)))
         visitor.field("message", &self.message, .text)
         visitor.optional("connection", &self.connection, .text)

@@ -53,15 +53,13 @@ enum CheckRoutes {
     }
 
     private static func response(_ objections: [Objection]) -> Response {
-        let listed = objections.map {
-            ListedObjection(
-                name: $0.kind.rawValue,
-                message: $0.message,
-                connection: $0.connection?.name,
-                processID: $0.connection?.processID
-            )
+        let listed = objections.map { objection in
+            var item = ListedObjection()
+            (item.name, item.message) = (objection.kind.rawValue, objection.message)
+            (item.connection, item.processID) = (objection.connection?.name, objection.connection?.processID)
+            return item
         }
-        return .message(ObjectionList(objections: listed))
+        return .message(ObjectionList(listed))
     }
 
     private static func objections(toDeleting key: Key, _ call: Call) async throws -> [Objection] {

@@ -120,10 +120,10 @@ package struct ApplyCommand: AsyncParsableCommand {
         }
         // Connections are saved before the deployment.
         let open = objections.filter { objection in
-            let id = ItemID(.connection, objection.text("connection"))
+            let id = ItemID(.connection, objection.connection ?? "")
             guard let setting = plan.contents.settings.first(where: { $0.id == id }) else { return true }
             let allowed = setting.definition.member("processes")?.arrayValue?.compactMap(\.stringValue) ?? []
-            return !allowed.isEmpty && !allowed.contains(objection.text("processDefinitionId"))
+            return !allowed.isEmpty && !allowed.contains(objection.processID ?? "")
         }
         try BreakageOption.judge(open, accepting: breakage.accepted + (options.discardsUnread ? [.lostMessages] : []))
     }
