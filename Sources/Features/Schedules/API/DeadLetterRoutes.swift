@@ -1,6 +1,5 @@
 import Basics
 import HTTPAPI
-import JSON
 import Schedules
 import StateMachine
 
@@ -24,12 +23,13 @@ enum DeadLetterRoutes {
             summary,
             needs: .oneOf([.createInstance]),
             audit: .resource,
-            takes: ["deadLetterKey?": .key],
+            takes: TriggerLetterChoice.shape,
             query: .inTenant,
-            gives: ["count": .integer],
+            gives: ChangedTriggerLetters.shape,
             note: "All of them, unless one is named"
         ) { call in
-            let letter = try call.object(isRequired: false).key("deadLetterKey")
+            let body = try call.message(TriggerLetterChoice.self, isRequired: false)
+            let letter = body.key.flatMap { Int64($0) }.map { Key($0) }
             var command = ChangeTriggerLetters(try ScheduleRoutes.address(call), letter: letter, isReplay: isReplay)
             var answer = try await ScheduleRoutes.answer(to: command, call)
             var count = answer.queued
@@ -41,7 +41,7 @@ enum DeadLetterRoutes {
                 answer = next
                 count += next.queued
             }
-            return .json(JSONValue(members: ["count": .int(count)]))
+            return .message(ChangedTriggerLetters(count: count))
         }
     }
 }

@@ -17,8 +17,7 @@ enum ScheduleRoutes {
     private static let calendar = "\(root)/calendars/{name}"
 
     private static let basedOnNote = "With `basedOn`, 409 unless that is its `changeDate`, or `none` and it is new"
-    private static let savedShape: Shape = ["result": .words(["CREATED", "CHANGED", "UNCHANGED"])]
-    private static let scheduleShape: Shape = [
+    static let scheduleShape: Shape = [
         "description? processDefinitionId? cron? every? at? timeZone? calendar? startsAt? endsAt?": .name,
         "processDefinitionVersion?": .integer(from: 1), "variables?": .variables,
         "onHoliday?": .words(["skip", "next-workday", "previous-workday"]),
@@ -93,12 +92,9 @@ enum ScheduleRoutes {
             "List the next instants of a schedule or of a definition",
             needs: .oneOf([.readInstance]),
             audit: .cluster.action("CREATE").readOnly,
-            takes: [
-                "name? from?": .name, "definition?": scheduleShape,
-                "count?": .integer(in: 1...PreviewSchedule.countLimit),
-            ],
+            takes: SchedulePreviewRequest.shape,
             query: .inTenant,
-            gives: ["items": [["scheduledDate localDate": .date, "startDate": .date.orNull, "reason": .text.orNull]]],
+            gives: ItemList<PreviewedScheduleRun>.shape,
             note: "`startDate` is null for a run that is skipped",
             handler: preview
         ),
@@ -113,7 +109,7 @@ enum ScheduleRoutes {
             audit: .resource,
             takes: scheduleShape,
             query: .inTenantBasedOn,
-            gives: savedShape.and(["scheduleKey": .key, "warnings?": [.text]]),
+            gives: SavedSchedule.shape,
             note: "See [schedules](../guides/schedules.md) for the fields. " + basedOnNote,
             handler: saveSchedule
         ),
@@ -135,12 +131,13 @@ enum ScheduleRoutes {
             audit: .resource,
             takes: ["description? ics?": .name, "workdays? extraWorkdays?": [.name], "holidays?": .list(holidayShape)],
             query: .inTenantBasedOn,
-            gives: savedShape.and(["calendarKey": .key]),
+            gives: SavedCalendar.shape,
             note: basedOnNote
         ) { call in
             let (target, basedOn) = try conditionalAddress(call)
             let command = ChangeCalendar(target, definition: try call.jsonBody(), basedOn: basedOn)
-            return .json(JSONValue.object(try await save(command, "calendarKey", call)))
+            let saved = try await save(command, call)
+            return .message(SavedCalendar(key: saved.key, result: saved.outcome.word))
         },
         Route(
             .DELETE,
@@ -156,12 +153,12 @@ enum ScheduleRoutes {
             "Pause a schedule",
             needs: .oneOf([.createInstance]),
             audit: .resource,
-            takes: ["reason?": .text, "dropQueued?": .boolean],
+            takes: SchedulePauseRequest.shape,
             query: .inTenant
         ) { call in
-            let body = try call.object(isRequired: false)
-            let (reason, drops) = (try body.string("reason"), try body.bool("dropQueued") ?? false)
-            return try await call.perform(Command(PauseSchedule(try address(call), reason: reason, dropsQueued: drops)))
+            let body = try call.message(SchedulePauseRequest.self, isRequired: false)
+            let command = PauseSchedule(try address(call), reason: body.reason, dropsQueued: body.dropsQueued)
+            return try await call.perform(Command(command))
         },
         Route(
             .POST,
@@ -169,10 +166,10 @@ enum ScheduleRoutes {
             "Resume a schedule",
             needs: .oneOf([.createInstance]),
             audit: .resource.action("RESUME"),
-            takes: ["catchUp?": .boolean],
+            takes: ScheduleResumptionRequest.shape,
             query: .inTenant
         ) { call in
-            let catchesUp = try call.object(isRequired: false).bool("catchUp") ?? false
+            let catchesUp = try call.message(ScheduleResumptionRequest.self, isRequired: false).catchesUp
             return try await call.perform(Command(PauseSchedule(resuming: try address(call), catchesUp: catchesUp)))
         },
         Route(
@@ -181,9 +178,9 @@ enum ScheduleRoutes {
             "Start a run now",
             needs: .oneOf([.createInstance]),
             audit: .resource,
-            takes: ["variables?": .variables, "ignoreOverlap?": .boolean],
+            takes: ScheduleRunRequest.shape,
             query: .inTenant,
-            gives: ["runKey processInstanceKey": .key],
+            gives: StartedScheduleRun.shape,
             handler: run
         ),
         Route(
@@ -192,9 +189,9 @@ enum ScheduleRoutes {
             "Queue the runs of a past span of time",
             needs: .oneOf([.createInstance]),
             audit: .resource,
-            takes: ["from until": .name, "force?": .boolean],
+            takes: ScheduleBackfillRequest.shape,
             query: .inTenant,
-            gives: ["queued alreadyRun": .integer],
+            gives: BackfilledRuns.shape,
             handler: backfill
         ),
     ]
@@ -224,18 +221,12 @@ enum ScheduleRoutes {
         return try await call.item(of: view, named: wanted.name, where: filters)
     }
 
-    private static func save(_ command: some ScheduleCommand, _ keyName: String, _ call: Call) async throws
-        -> JSONObject
-    {
+    private static func save(_ command: some ScheduleCommand, _ call: Call) async throws -> ScheduleAnswer {
         guard command.target.name != "search" else {
             throw Problem.invalid("The name 'search' is the path of the search. Choose another one")
         }
         try await call.checkQuota(of: command.tenantID, startsInstance: false)
-        let answer = try await answer(to: command, call)
-        var result = JSONObject()
-        result.set(keyName, .string("\(answer.key)"))
-        result.set("result", .string(answer.outcome.word))
-        return result
+        return try await answer(to: command, call)
     }
 
     /// The schedule as it is stored, whoever asks; nil if there is none, or it cannot be read now.
@@ -258,7 +249,7 @@ enum ScheduleRoutes {
             )
         }
         let command = SaveSchedule(target, definition: definition, secret: secret, basedOn: basedOn)
-        var result = try await save(command, "scheduleKey", call)
+        let saved = try await save(command, call)
         let filter = given?["event"]?.objectValue?["filter"]?.stringValue
         let findings = filter.map(FEELChecker.findings(inEventFilter:)) ?? []
         warnings += findings.map { PlacedFinding($0, elementID: nil).text }
@@ -275,8 +266,9 @@ enum ScheduleRoutes {
             warnings.append("The schedule '\(target.name)' cannot get events. \(misfit). [broken-schedule]")
         }
         warnings += await call.backend.commands.texts(answering: CheckSchedules(target, processIDs: [])) ?? []
-        if !warnings.isEmpty { result.set("warnings", .array(warnings.map { .string($0) })) }
-        return .json(JSONValue.object(result))
+        return .message(
+            SavedSchedule(key: saved.key, result: saved.outcome.word, warnings: warnings.isEmpty ? nil : warnings)
+        )
     }
 
     /// Why runners will refuse a plug-in's trigger; nil also if the plug-in is not enabled.
@@ -325,51 +317,47 @@ enum ScheduleRoutes {
 
     @Sendable
     private static func run(_ call: Call) async throws -> Response {
-        let body = try call.object(isRequired: false)
+        let body = try call.message(ScheduleRunRequest.self, isRequired: false)
         let command = RunSchedule(
             try address(call),
-            variables: body.has("variables") ? try body.requiredValue("variables") : [],
-            ignoresOverlap: try body.bool("ignoreOverlap") ?? false
+            variables: body.variables ?? [],
+            ignoresOverlap: body.ignoresOverlap
         )
         try await call.checkQuota(of: command.tenantID, startsInstance: true)
         let answer = try await answer(to: command, call)
-        return .json(
-            JSONValue(members: [
-                "runKey": .string("\(answer.key)"), "processInstanceKey": .string("\(answer.instance)"),
-            ])
-        )
+        return .message(StartedScheduleRun(key: answer.key, instanceKey: "\(answer.instance)"))
     }
 
     @Sendable
     private static func backfill(_ call: Call) async throws -> Response {
-        let body = try call.object()
-        let (from, until) = (try body.requiredString("from"), try body.requiredString("until"))
-        let isForced = try body.bool("force") ?? false
-        let command = BackfillSchedule(try address(call), from: from, until: until, isForced: isForced)
+        let body = try call.message(ScheduleBackfillRequest.self)
+        let isForced = body.isForced ?? false
+        let command = BackfillSchedule(try address(call), from: body.from, until: body.until, isForced: isForced)
         try await call.checkQuota(of: command.tenantID, startsInstance: true)
         let answer = try await answer(to: command, call)
-        return .json(JSONValue(members: ["queued": .int(answer.queued), "alreadyRun": .int(answer.known)]))
+        return .message(BackfilledRuns(queued: answer.queued, alreadyRun: answer.known))
     }
 
     @Sendable
     private static func preview(_ call: Call) async throws -> Response {
-        let body = try call.object()
+        let body = try call.message(SchedulePreviewRequest.self)
         let command = PreviewSchedule(
-            try address(call, name: body.has("definition") ? body.string("name") ?? "" : body.requiredString("name")),
-            definition: body.has("definition") ? try body.requiredValue("definition") : [],
-            from: try body.string("from"),
-            count: try body.integer("count", in: 1...PreviewSchedule.countLimit) ?? 10
+            try address(call, name: body.name ?? ""),
+            definition: body.definition ?? [],
+            from: body.from,
+            count: body.count
         )
         guard let preview = try await call.submit(Command(command)).as(SchedulePreview.self) else {
             throw Call.unexpectedAnswer(PreviewSchedule.name)
         }
         let items = preview.items.map { item in
-            JSONValue(members: [
-                "scheduledDate": .string(DateTime.text(item.time.rawValue)), "localDate": .string(item.localTime),
-                "startDate": item.startsAt.map { .string(DateTime.text($0.rawValue)) } ?? .null,
-                "reason": item.reason.map { .string($0) } ?? .null,
-            ])
+            PreviewedScheduleRun(
+                scheduledDate: DateTime.text(item.time.rawValue),
+                localDate: item.localTime,
+                startDate: item.startsAt.map { DateTime.text($0.rawValue) },
+                reason: item.reason
+            )
         }
-        return .json(JSONValue(members: ["items": .array(items)]))
+        return .message(ItemList(items))
     }
 }

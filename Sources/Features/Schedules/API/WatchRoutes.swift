@@ -9,7 +9,6 @@ import StateMachine
 /// How runners take, keep and feed the watches of triggers (`docs/internals/runners.md`).
 enum WatchRoutes {
     private static let runner = RouteNeed.oneOf([.work])
-    private static let leases: ClosedRange<Int64> = 1_000...3_600_000
     private static let results: [ScheduleAnswer.Outcome: String] = [
         .created: "CREATED", .duplicate: "DUPLICATE", .queueFull: "QUEUE_FULL", .unchanged: "SAVED",
     ]
@@ -21,10 +20,7 @@ enum WatchRoutes {
             "Take, keep and release the watches of triggers",
             needs: runner,
             audit: .job.readOnly,
-            takes: [
-                "runner": .name, "lease": .integer(in: leases), "types? running? healthy? declined?": [.name],
-                "failures?": [["watchToken": .name, "error": .text]],
-            ],
+            takes: WatchPollRequest.shape,
             query: .inTenant,
             gives: ["watches": [["name tenantId type watchToken revision": .text, "remaining": .integer]]],
             note: "For runners. A watch that is not listed in `running` is released",
@@ -36,7 +32,7 @@ enum WatchRoutes {
             "Get the settings, cursor and connection of a watch, with its secrets",
             needs: runner,
             audit: RouteAudit("RESOURCE", in: .jobs).action("UNKNOWN"),
-            takes: ["watchToken": .name],
+            takes: WatchOpeningRequest.shape,
             query: .inTenant,
             gives: [
                 "name tenantId processDefinitionId": .text, "scheduleKey": .key, "settings": .variables,
@@ -68,7 +64,7 @@ enum WatchRoutes {
             "Move the position of a Kafka trigger",
             needs: .oneOf([.createInstance]),
             audit: .resource,
-            takes: ["to": .name],
+            takes: WatchSeekRequest.shape,
             query: .inTenant,
             note: "`to` is `earliest`, `latest`, `retained`, a time, or offsets by partition like `0=120,1=97`",
             handler: seek
@@ -77,7 +73,7 @@ enum WatchRoutes {
 
     @Sendable
     private static func seek(_ call: Call) async throws -> Response {
-        let given = try call.object().requiredString("to")
+        let given = try call.message(WatchSeekRequest.self).position
         let time = DateTime.milliseconds(given).map { DateTime.text($0) }
         let isOffsets = given.split(separator: ",", omittingEmptySubsequences: false).allSatisfy {
             $0.wholeMatch(of: #/(?:[A-Za-z0-9._\-]{1,249}:)?[0-9]{1,9}=[0-9]{1,18}/#) != nil
@@ -92,25 +88,19 @@ enum WatchRoutes {
 
     @Sendable
     private static func poll(_ call: Call) async throws -> Response {
-        let body = try call.object()
-        let (name, limit) = (try body.requiredString("runner"), PollWatches.watchLimit)
-        guard name.utf8.count <= 512 else { throw Problem.invalid("'runner' must have at most 512 bytes") }
-        var command = PollWatches(runner: name, lease: try body.requiredInteger("lease", in: leases))
+        let body = try call.message(WatchPollRequest.self)
+        guard body.runner.utf8.count <= 512 else { throw Problem.invalid("'runner' must have at most 512 bytes") }
+        var command = PollWatches(runner: body.runner, lease: body.lease)
         command.onlyTenant = call.queryText("tenantId") == nil ? nil : try call.queriedTenantID()
-        command.types = try body.strings("types", limit: 2 * limit) ?? []
-        command.running = try body.strings("running", limit: 2 * limit) ?? []
-        command.healthy = try body.strings("healthy", limit: 2 * limit) ?? []
-        command.declined = try body.strings("declined", limit: 10 * limit) ?? []
-        for failure in try body.objects("failures", limit: 2 * limit) ?? [] {
-            command.failed.append(try failure.requiredString("watchToken"))
-            command.errors.append(try failure.string("error") ?? "")
-        }
+        (command.types, command.running) = (body.types, body.running)
+        (command.healthy, command.declined) = (body.healthy, body.declined)
+        (command.failed, command.errors) = (body.failures.map(\.token), body.failures.map(\.error))
         return .json(try await answer(to: command, call))
     }
 
     @Sendable
     private static func open(_ call: Call) async throws -> Response {
-        let token = try call.object().requiredString("watchToken")
+        let token = try call.message(WatchOpeningRequest.self).token
         let command = OpenWatch(try ScheduleRoutes.address(call), token: token)
         var grant = try await answer(to: command, call).objectValue ?? JSONObject()
         grant.set("clusterId", .string(await call.backend.status.clusterStatus().clusterID))

@@ -19,7 +19,7 @@ enum WebhookRoutes {
             body: .event,
             takes: .anything,
             query: .inTenant,
-            gives: ["result": .words(["CREATED", "DUPLICATE", "SKIPPED"])],
+            gives: WebhookOutcome.shape,
             note: "Needs a [signature](../guides/schedules.md#webhooks); up to 64 KiB",
             handler: deliver
         )
@@ -103,6 +103,6 @@ enum WebhookRoutes {
             result = try await call.submitFurther(Command(command, by: sender))
         }
         guard let answer = result.as(ScheduleAnswer.self) else { throw Call.unexpectedAnswer(DeliverWebhook.name) }
-        return .json(JSONValue(members: ["result": .string(answer.outcome.word)]))
+        return .message(WebhookOutcome(result: answer.outcome.word))
     }
 }

@@ -28,12 +28,11 @@ extension SchedulesCommand {
 
         func run() async throws {
             try await self.common.perform { session in
-                var body = JSONFields()
-                body["variables"] = try self.variables.load()
-                body["ignoreOverlap"] = .bool(self.ignoreOverlap)
-                let request = session.request(.post, .schedule, self.name, action: "runs", body: body.value)
+                let variables = try self.variables.load()?.serialized()
+                let body = JSONValue(ScheduleRunRequest(variables: variables, ignoresOverlap: self.ignoreOverlap))
+                let request = session.request(.post, .schedule, self.name, action: "runs", body: body)
                 let answer = try await session.connection.send(request)
-                try session.show(answer) { [answer.text("processInstanceKey")] }
+                try session.show(answer) { [answer.read(as: StartedScheduleRun.self).instanceKey] }
             }
         }
     }
@@ -67,13 +66,12 @@ extension SchedulesCommand {
 
         func run() async throws {
             try await self.common.perform { session in
-                var body = JSONFields(texts: ["from": self.from, "until": self.until])
-                if self.force { body["force"] = .bool(true) }
-                let request = session.request(.post, .schedule, self.name, action: "backfill", body: body.value)
+                let isForced = self.force ? true : nil
+                let body = JSONValue(ScheduleBackfillRequest(from: self.from, until: self.until, isForced: isForced))
+                let request = session.request(.post, .schedule, self.name, action: "backfill", body: body)
                 let answer = try await session.connection.send(request)
-                try session.show(answer) {
-                    ["\(answer.digits("queued")) queued, \(answer.digits("alreadyRun")) already run"]
-                }
+                let runs = answer.read(as: BackfilledRuns.self)
+                try session.show(answer) { ["\(runs.queued) queued, \(runs.alreadyRun) already run"] }
             }
         }
     }
@@ -108,8 +106,8 @@ extension SchedulesCommand {
             try await self.common.perform { session in
                 // A bare number is more likely an offset than a duration.
                 let time = Int(self.to) == nil ? try? TimeArgument.argument(self.to) : nil
-                let body = JSONFields(texts: ["to": time ?? self.to])
-                let request = session.request(.post, .schedule, self.name, action: "seek", body: body.value)
+                let body = JSONValue(WatchSeekRequest(position: time ?? self.to))
+                let request = session.request(.post, .schedule, self.name, action: "seek", body: body)
                 try await session.change(request, saying: "schedule \(self.name) moves when a runner next watches it")
             }
         }
@@ -135,9 +133,8 @@ extension SchedulesCommand {
 
         func run() async throws {
             try await self.common.perform { session in
-                var body = JSONFields(texts: ["reason": self.reason])
-                body["dropQueued"] = .bool(self.dropQueued)
-                let request = session.request(.post, .schedule, self.name, action: "pause", body: body.value)
+                let body = JSONValue(SchedulePauseRequest(reason: self.reason, dropsQueued: self.dropQueued))
+                let request = session.request(.post, .schedule, self.name, action: "pause", body: body)
                 try await session.change(request, saying: "schedule \(self.name) is paused")
             }
         }
@@ -160,7 +157,7 @@ extension SchedulesCommand {
 
         func run() async throws {
             try await self.common.perform { session in
-                let body = JSONValue(members: ["catchUp": .bool(self.catchUp)])
+                let body = JSONValue(ScheduleResumptionRequest(catchesUp: self.catchUp))
                 let request = session.request(.post, .schedule, self.name, action: "resumption", body: body)
                 try await session.change(request, saying: "schedule \(self.name) is resumed")
             }

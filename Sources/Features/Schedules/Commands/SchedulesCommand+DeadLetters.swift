@@ -49,12 +49,13 @@ extension SchedulesCommand {
 
         func change(_ action: String, saying result: String) async throws {
             try await self.common.perform { session in
-                let body = JSONFields(texts: ["deadLetterKey": self.letter]).value
+                let body = JSONValue(TriggerLetterChoice(key: self.letter))
                 let path = APIRequest(.post, "schedules", self.name, about: "").path + "/dead-letters/" + action
                 let subject = (self.letter.map { "dead letter \($0) of " } ?? "") + "schedule \(self.name)"
                 let request = session.request(.post, path: path, body, about: subject)
                 let answer = try await session.connection.send(request)
-                try session.show(answer) { ["dead letters \(result): \(answer.digits("count"))"] }
+                let count = answer.read(as: ChangedTriggerLetters.self).count
+                try session.show(answer) { ["dead letters \(result): \(count)"] }
             }
         }
     }

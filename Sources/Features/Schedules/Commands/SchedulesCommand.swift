@@ -126,26 +126,25 @@ struct SchedulesCommand: AsyncParsableCommand {
 
         func run() async throws {
             try await self.common.perform { session in
-                var body = JSONFields(texts: ["name": self.name, "from": self.from])
-                body["count"] = .integer(self.count)
+                var body = SchedulePreviewRequest(name: self.name, from: self.from, count: Int64(self.count))
                 if let file {
                     guard let definition = try ScheduleFile(path: file).schedules[self.name] else {
                         throw ClientFailure.usage("there is no schedule '\(self.name)' in \(file); check the name")
                     }
-                    body["definition"] = definition
+                    body.definition = definition.serialized()
                 }
                 let request = session.request(
                     .post,
                     path: "/schedule-preview",
-                    body.value,
+                    JSONValue(body),
                     about: "schedule \(self.name)"
                 )
                 let answer = try await session.connection.send(request)
                 try session.show(answer) {
                     var table = Table([.key("LOCAL TIME"), .key("STARTS"), .message("REASON")])
-                    for item in answer.member("items")?.arrayValue ?? [] {
-                        let start = item.member("startDate")?.stringValue.map(TerminalText.timestamp) ?? "skipped"
-                        table.append([TerminalText.timestamp(item.text("localDate")), start, item.text("reason")])
+                    for item in answer.items(as: PreviewedScheduleRun.self) {
+                        let start = item.startDate.map(TerminalText.timestamp) ?? "skipped"
+                        table.append([TerminalText.timestamp(item.localDate), start, item.reason ?? ""])
                     }
                     return table.rows.isEmpty
                         ? ["the schedule has no future runs"] : table.lines(fitting: session.terminal.width)

@@ -43,19 +43,19 @@ extension Session {
             let message = failure.message.replacing("was not found", with: "was refused", maxReplacements: 1)
             throw ClientFailure(code: failure.code, message: message, status: failure.status)
         }
-        let result = answer.text("result")
+        // Of a calendar, only the key has another name.
+        let saved = answer.read(as: SavedSchedule.self)
         let filter = definition.member("event")?.member("filter")?.stringValue
         let findings = filter.map(FEELChecker.findings(inEventFilter:)) ?? []
         for finding in findings {
             Console.note(TerminalText.sanitized(PlacedFinding(finding, elementID: name).warning(in: "schedules")))
         }
         let printed = findings.map { PlacedFinding($0, elementID: nil).text }
-        for warning in answer.member("warnings")?.arrayValue?.compactMap(\.stringValue) ?? []
-        where !printed.contains(warning) {
+        for warning in saved.warnings ?? [] where !printed.contains(warning) {
             Console.note(TerminalText.sanitized("warning: " + warning))
         }
-        try self.show(JSONFields(texts: [collection.rawValue: name, "result": result]).value) {
-            [TerminalText.sanitized("\(collection) \(name) \(result.lowercased())")]
+        try self.show(JSONFields(texts: [collection.rawValue: name, "result": saved.result]).value) {
+            [TerminalText.sanitized("\(collection) \(name) \(saved.result.lowercased())")]
         }
     }
 
