@@ -21,21 +21,16 @@ enum IncidentRoutes {
             "Repeat a step whose outcome is unknown, or continue without it",
             needs: .oneOf([.updateInstance]),
             audit: .incident.action("RESOLVE"),
-            takes: ["action": .words(actions), "variables?": .variables],
+            takes: IncidentOutcomeRequest.shape,
             note: "`CONTINUE` completes the job with `variables`. A built-in job's result is the variable `result`",
             handler: decide
         ),
     ]
 
-    private static let actions = ["REPEAT", "CONTINUE"]
-
     @Sendable
     private static func decide(_ call: Call) async throws -> Response {
-        let (key, body) = (try call.key("incidentKey"), try call.object())
-        guard let action = try body.word("action", of: actions) else {
-            throw Problem.invalid("'action' is missing. Send REPEAT or CONTINUE")
-        }
-        let variables = try body.variables()
+        let (key, body) = (try call.key("incidentKey"), try call.message(IncidentOutcomeRequest.self))
+        let (action, variables) = (body.action, body.variables ?? VariableDocument())
         guard action == "CONTINUE" || variables.isEmpty else {
             throw Problem.invalid("A step that is repeated takes no 'variables'. Leave them out")
         }

@@ -93,7 +93,7 @@ enum JobRoutes {
             "Say that a job is about to have an effect that is not harmless to repeat",
             needs: .oneOf([.work, .updateInstance]),
             audit: .job.folded,
-            takes: ["jobLeaseToken": .name, "beginning?": .words(["ONCE", "REPEATABLE"])],
+            takes: JobBeginningRequest.shape,
             note: "For runners. Without `beginning`, the attempt has had no effect after all",
             handler: begin
         ),
@@ -272,11 +272,9 @@ enum JobRoutes {
 
     @Sendable
     private static func begin(_ call: Call) async throws -> Response {
-        let (key, body) = (try call.key("jobKey"), try call.object())
-        let word = try body.word("beginning", of: ["ONCE", "REPEATABLE"])
-        let beginning: JobBeginning? = word.map { $0 == "ONCE" ? .once : .repeatable }
-        let lease = try body.requiredString("jobLeaseToken")
-        return try await call.perform(Command(NoteJobBeginning(key, lease: lease, beginning: beginning)))
+        let (key, body) = (try call.key("jobKey"), try call.message(JobBeginningRequest.self))
+        let beginning: JobBeginning? = body.beginning.map { $0 == "ONCE" ? .once : .repeatable }
+        return try await call.perform(Command(NoteJobBeginning(key, lease: body.lease, beginning: beginning)))
     }
 
     /// Many clients only log that a report was refused. Their job would time out and be done again for ever.

@@ -13,11 +13,11 @@ enum RegionRoutes {
             "Abort a region",
             needs: .oneOf([.modifyInstance]),
             audit: .processInstance.action("MODIFY"),
-            takes: ["compensate?": .boolean, "reason?": .text]
+            takes: TerminationRequest.shape
         ) { call in
             let key = try call.key("elementInstanceKey")
             let body = try call.object(isRequired: false)
-            let compensates = try body.bool("compensate") ?? true
+            let compensates = try TerminationRequest(request: body).compensates ?? true
             return try await call.perform(
                 .abortRegion(key, compensates: compensates, reason: try call.reason(in: body))
             )

@@ -7,7 +7,6 @@ import ProcessEngine
 /// Retrying failed runs with another version of their bundle.
 enum RetryRoutes {
     private static let runsPerRequest = 100
-    private static let shape: Shape = ["variables?": .variables, "reason?": .text, "accept?": [.name]]
 
     static let routes: [Route] = [
         Route(
@@ -16,8 +15,8 @@ enum RetryRoutes {
             "Move a failed run to another version of its bundle, and start the failed steps afresh",
             needs: .oneOf([.modifyInstance, .deploy]),
             audit: .processInstance.action("MODIFY"),
-            takes: shape.and(["processDefinitionKey?": .key]),
-            gives: ["changeKey": .key, "summary": .text, "skippedElementIds": [.text]],
+            takes: RunRetryRequest.shape,
+            gives: RetriedRun.shape,
             note: "By default to the latest version. `variables` are inputs. A refusal changes nothing",
             handler: retryOne
         ),
@@ -27,8 +26,8 @@ enum RetryRoutes {
             "Retry the failed runs of a bundle's earlier versions with this version",
             needs: .oneOf([.modifyInstance, .deploy]),
             audit: .processInstance.action("MODIFY"),
-            takes: shape.and(["after?": .key]),
-            gives: ["items": [["processInstanceKey": .key, "summary error": .text.orNull]], "next": Shape.key.orNull],
+            takes: BundleRetryRequest.shape,
+            gives: BundleRetryPage.shape,
             note: "Takes \(runsPerRequest) runs, each by itself. To continue, send `next` as `after`",
             handler: retryMany
         ),
@@ -37,32 +36,30 @@ enum RetryRoutes {
     @Sendable
     private static func retryOne(_ call: Call) async throws -> Response {
         let (key, body) = (try call.key("processInstanceKey"), try call.object(isRequired: false))
-        var command = RetryRun(
-            key,
-            with: try body.key("processDefinitionKey"),
-            inputs: try body.variables(),
-            reason: try call.reason(in: body)
-        )
+        let request = try RunRetryRequest(request: body)
+        let inputs = request.options.inputs ?? VariableDocument()
+        var command = RetryRun(key, with: request.definitionKey, inputs: inputs, reason: try call.reason(in: body))
         command.accepted = try call.accepted(in: body)
-        return .json(.object(try await Self.change(in: try await call.submit(Command(command)), call)))
+        return .message(try await Self.change(in: try await call.submit(Command(command)), call))
     }
 
-    private static func change(in answer: Answer, _ call: Call) async throws -> JSONObject {
+    private static func change(in answer: Answer, _ call: Call) async throws -> RetriedRun {
         guard case .made(let key, _) = answer else { throw Call.unexpectedAnswer(RetryRun.name) }
         // The retry has happened, even if its record cannot be read at this moment.
         let row = try? await call.seeingAll.existingRow(.instanceChange, key)
         let details = try? JSONParser.parse(row?.text("details", of: .instanceChange) ?? "{}")
-        var change = JSONObject()
-        change.set("changeKey", .string(key.description))
-        change.set("summary", .string(row?.text("summary", of: .instanceChange) ?? ""))
-        change.set("skippedElementIds", details?.objectValue?["skippedElementIds"] ?? .array([]))
+        var change = RetriedRun()
+        (change.changeKey, change.summary) = (key, row?.text("summary", of: .instanceChange) ?? "")
+        change.skippedElementIDs =
+            details?.objectValue?["skippedElementIds"]?.arrayValue?.compactMap(\.stringValue) ?? []
         return change
     }
 
     @Sendable
     private static func retryMany(_ call: Call) async throws -> Response {
         let (target, body) = (try call.key("processDefinitionKey"), try call.object(isRequired: false))
-        let (inputs, reason) = (try body.variables(), try call.reason(in: body))
+        let request = try BundleRetryRequest(request: body)
+        let (inputs, reason) = (request.options.inputs ?? VariableDocument(), try call.reason(in: body))
         let accepted = try call.accepted(in: body)
         let definition = try await call.existingRow(.processDefinition, target)
         func field(_ name: String) -> ViewValue { definition.values[View.processDefinition.position(name)] }
@@ -74,29 +71,26 @@ enum RetryRoutes {
             view.equals("state", .text("ACTIVE")), view.equals("hasIncident", .integer(1)),
         ])
         var search = SearchRequest(view: view, filter: failed, limit: Self.runsPerRequest)
-        if let after = try body.key("after") { search.position = .after([.key(after)]) }
+        if let after = request.after { search.position = .after([.key(after)]) }
         let mayDeploy = call.access?.allows(.deploy) == true
         let keys = try await call.narrowed(to: mayDeploy ? .updateInstance : .modifyInstance).page(search).rows.map {
             Key($0.integer("processInstanceKey", of: view) ?? 0)
         }
-        var items: [JSONValue] = []
+        var page = BundleRetryPage()
         for key in keys {
-            var (summary, error) = (JSONValue.null, JSONValue.null)
+            var outcome = BundleRetryOutcome()
+            outcome.instanceKey = key.description
             do {
                 var command = RetryRun(key, with: target, inputs: inputs, reason: reason)
                 command.accepted = accepted
                 let answer = try await call.submitFurther(Command(command))
-                summary = try await Self.change(in: answer, call)["summary"] ?? .null
+                outcome.summary = try await Self.change(in: answer, call).summary
             } catch let problem as Problem {
-                error = .string(problem.detail)
+                outcome.error = problem.detail
             }
-            items.append(
-                JSONValue(members: ["processInstanceKey": .string(key.description), "summary": summary, "error": error])
-            )
+            page.items.append(outcome)
         }
-        let next = keys.count == Self.runsPerRequest ? keys.last : nil
-        return .json(
-            JSONValue(members: ["items": .array(items), "next": next.map { .string($0.description) } ?? .null])
-        )
+        page.next = keys.count == Self.runsPerRequest ? keys.last : nil
+        return .message(page)
     }
 }

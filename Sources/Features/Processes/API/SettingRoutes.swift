@@ -106,17 +106,17 @@ enum SettingRoutes {
             "/thalweg/v1/engine-options",
             "Get the engine's options",
             needs: .cluster(.readSystem),
-            gives: ["uniqueBusinessIds": .boolean]
+            gives: ShownEngineOptions.shape
         ) { try await options($0) },
         Route(
             .PUT,
             "/thalweg/v1/engine-options",
             "Set the engine's options",
             needs: .cluster(.updateSystem),
-            takes: ["uniqueBusinessIds?": .boolean]
+            takes: EngineOptionsRequest.shape
         ) { call in
-            let body = try call.object()
-            let options = EngineOptionsRecord(hasUniqueBusinessIDs: try body.bool("uniqueBusinessIds") ?? false)
+            let body = try call.message(EngineOptionsRequest.self)
+            let options = EngineOptionsRecord(hasUniqueBusinessIDs: body.hasUniqueBusinessIDs)
             return try await call.perform(.changeSetting(.update, .options(options)))
         },
     ]
@@ -211,11 +211,8 @@ enum SettingRoutes {
         let row = try await call.queries {
             try await $0.row(.engineOptions, key: EngineOptionsRecord.key, consistency: $1)
         }
-        var writer = JSONWriter()
-        writer.beginObject()
-        writer.member("uniqueBusinessIds", row?.values[View.engineOptions.position("uniqueBusinessIds")] == .integer(1))
-        writer.endObject()
-        return try Response.json(writer).answering(call)
+        let isSet = row?.values[View.engineOptions.position("uniqueBusinessIds")] == .integer(1)
+        return try Response.message(ShownEngineOptions(hasUniqueBusinessIDs: isSet)).answering(call)
     }
 
     // MARK: Names

@@ -5,22 +5,14 @@ import ProcessEngine
 /// Changes of a running instance's state that are recorded with their author and reason.
 enum StateChangeRoutes {
     static let routes: [Route] = [
-        route("variables", .variables, "Set variables", .updateInstance, "UPDATE", ["variables": .variables]) {
-            $0.variables = try $1.variables(isRequired: true)
+        route("variables", .variables, "Set variables", .updateInstance, "UPDATE", VariableChangeRequest.self) {
+            $0.variables = $1.variables
         },
-        route("repetition", .repetition, "Run an activity again", .modifyInstance, "MODIFY", ["elementId": .name]) {
-            $0.elementID = try $1.requiredString("elementId")
+        route("repetition", .repetition, "Run an activity again", .modifyInstance, "MODIFY", RepetitionRequest.self) {
+            $0.elementID = $1.elementID
         },
-        route(
-            "rewind",
-            .rewind,
-            "Go back to a node or region",
-            .modifyInstance,
-            "MODIFY",
-            ["to": .name, "compensate?": .boolean]
-        ) {
-            $0.elementID = try $1.requiredString("to")
-            $0.compensates = try $1.bool("compensate") ?? false
+        route("rewind", .rewind, "Go back to a node or region", .modifyInstance, "MODIFY", RewindRequest.self) {
+            ($0.elementID, $0.compensates) = ($1.elementID, $1.compensates)
         },
         route(
             "rebinding",
@@ -28,20 +20,14 @@ enum StateChangeRoutes {
             "Bind another provider to a service node",
             .updateInstance,
             "UPDATE",
-            ["elementId": .name, "provider?": .name]
+            RebindingRequest.self
         ) {
-            $0.elementID = try $1.requiredString("elementId")
-            $0.provider = try $1.has("provider") ? $1.requiredString("provider") : nil
+            $0.elementID = $1.elementID
+            $0.provider = $1.provider
         },
-        route(
-            "termination",
-            .termination,
-            "Terminate an instance",
-            .cancelInstance,
-            "CANCEL",
-            ["compensate?": .boolean]
-        ) {
-            $0.compensates = try $1.bool("compensate") ?? false
+        route("termination", .termination, "Terminate an instance", .cancelInstance, "CANCEL", TerminationRequest.self)
+        {
+            $0.compensates = $1.compensates ?? false
         },
         Route.search(
             "/thalweg/v1/authorization-decisions/search",
@@ -51,14 +37,14 @@ enum StateChangeRoutes {
         ),
     ]
 
-    private static func route(
+    private static func route<Body: APIMessage>(
         _ name: String,
         _ kind: ChangeInstanceState.Kind,
         _ summary: String,
         _ permission: Permission,
         _ action: String,
-        _ fields: Shape,
-        read: @escaping @Sendable (inout ChangeInstanceState, RequestObject) throws -> Void
+        _ type: Body.Type,
+        read: @escaping @Sendable (inout ChangeInstanceState, Body) -> Void
     ) -> Route {
         Route(
             .POST,
@@ -66,13 +52,13 @@ enum StateChangeRoutes {
             summary + ", and record the reason",
             needs: .oneOf([permission]),
             audit: .processInstance.action(action),
-            takes: fields.and(["reason?": .text]),
+            takes: Body.shape,
             gives: ["tenantId": .tenant, "changeKey": .key]
         ) { call in
             let key = try call.key("processInstanceKey")
             let body = try call.object(isRequired: kind != .termination)
             var command = ChangeInstanceState(kind, of: key, reason: try call.reason(in: body))
-            try read(&command, body)
+            read(&command, try Body(request: body))
             return try await call.make(Command(command), keyName: "changeKey")
         }
     }

@@ -71,8 +71,8 @@ struct MigrateCommand: AsyncParsableCommand {
     func run() async throws {
         guard let definition else {
             return try await self.common.perform { session in
-                var body = self.byRule.body(process: self.many.processID, self.mappings.map(\.instruction), session)
-                body["accept"] = self.accepted.value
+                var body = self.byRule.body(process: self.many.processID ?? "", self.mappings, session)
+                body.accepted = self.accepted.names.isEmpty ? nil : self.accepted.names
                 try await session.migrate(body, isDryRun: self.isDryRun, asks: !self.many.isConfirmed)
             }
         }
@@ -106,7 +106,7 @@ struct MigrateCommand: AsyncParsableCommand {
     private func plan(to definition: KeyArgument, in session: Session) async throws -> JSONValue {
         var body = JSONFields()
         body["targetProcessDefinitionKey"] = .string(definition.text)
-        body["mappingInstructions"] = .array(self.mappings.map(\.instruction))
+        body["mappingInstructions"] = .array(self.mappings.map { JSONValue($0) })
         let about = try await session.connection.send(
             APIRequest(.get, "about", root: APIRequest.ownRoot, about: "the server")
         )
@@ -119,23 +119,12 @@ struct MigrateCommand: AsyncParsableCommand {
     }
 }
 
-/// An id in the old model and one in the new model.
-struct ElementMapping: Equatable, Sendable {
-    var source: String
-    var target: String
-
+extension ElementMapping {
     static func argument(_ text: String) throws -> ElementMapping {
         let parts = text.split(separator: ":", omittingEmptySubsequences: false)
         guard parts.count <= 2, !parts.contains(where: \.isEmpty) else {
             throw ValidationError("Give the id of an element, or two with a colon, as in charge-card:pay")
         }
         return ElementMapping(source: String(parts[0]), target: String(parts[parts.count - 1]))
-    }
-
-    fileprivate var instruction: JSONValue {
-        var fields = JSONFields()
-        fields["sourceElementId"] = .string(self.source)
-        fields["targetElementId"] = .string(self.target)
-        return fields.value
     }
 }

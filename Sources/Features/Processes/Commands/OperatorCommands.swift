@@ -52,11 +52,10 @@ struct CancelCommand: AsyncParsableCommand {
                 return try await session.change(self.many, change, isDryRun: self.isDryRun)
             }
             try await session.forEach(self.keys) { key in
-                var body = JSONFields()
-                body["compensate"] = self.compensate ? .bool(true) : nil
+                let body = TerminationRequest(compensates: self.compensate ? true : nil, reason: self.change.reason)
                 let isPlain = self.change.reason == nil && !self.compensate
                 try await session.connection.send(
-                    isPlain ? .cancel(key.text) : self.change.request("termination", of: key, body)
+                    isPlain ? .cancel(key.text) : .stateChange("termination", of: key, body)
                 )
                 let text = "process instance \(key) cancelled" + (self.compensate ? "; it ends once it is undone" : "")
                 try session.confirm("processInstanceKey", key, "cancelled", text)
@@ -153,8 +152,8 @@ struct ResolveCommand: AsyncParsableCommand {
 
     private func request(for key: KeyArgument, variables: JSONValue?) -> APIRequest {
         guard self.repeats || self.continues else { return .resolve(key.text) }
-        var body = JSONFields(texts: ["action": self.repeats ? "REPEAT" : "CONTINUE"])
-        body["variables"] = variables
+        let action = self.repeats ? "REPEAT" : "CONTINUE"
+        let body = JSONFields(IncidentOutcomeRequest(action: action, variables: variables.map { .init(given: $0) }))
         let root = APIRequest.ownRoot
         return APIRequest(.post, "incidents", key.text, "outcome", root: root, body: body, about: "incident \(key)")
     }
@@ -277,12 +276,11 @@ struct VariablesSetCommand: AsyncParsableCommand {
     func run() async throws {
         try await self.common.perform { session in
             let variables = try self.source.load()
-            var body = JSONFields()
-            body["variables"] = variables
+            let body = VariableChangeRequest(variables: .init(given: variables), reason: self.change.reason)
             try await session.connection.send(
                 self.change.reason == nil
                     ? .setVariables(elementInstanceKey: self.key.text, variables: variables, isLocal: self.isLocal)
-                    : self.change.request("variables", of: self.key, body)
+                    : .stateChange("variables", of: self.key, body)
             )
             let count = variables.objectValue?.count ?? 0
             let text = "\(count) \(count == 1 ? "variable" : "variables") set in \(self.key)"

@@ -35,19 +35,20 @@ struct MigrationRuleOptions: ParsableArguments {
             || change.reason != nil
     }
 
-    func body(process: String?, _ mappings: [JSONValue], _ session: Session) -> JSONFields {
-        var body = JSONFields(texts: [
-            "processDefinitionId": process, "tenantId": session.connection.tenant, "reason": change.reason,
-        ])
-        body["rules"] = .array(rules.map { .string($0) })
-        body["mappingInstructions"] = .array(mappings)
-        body["processDefinitionVersion"] = fromVersion.map { .integer($0) }
-        body["canary"] = canary.map { .integer($0) }
-        body["maxFailures"] = maxFailures.map { .integer($0) }
-        body["rate"] = rate.map { .integer($0) }
-        body["allowPast"] = .bool(allowPast)
-        body["rejectOverlap"] = .bool(rejectOverlap)
-        return body
+    func body(process: String, _ mappings: [ElementMapping], _ session: Session) -> RuleMigrationRequest {
+        RuleMigrationRequest(
+            processID: process,
+            tenantID: session.connection.tenant,
+            rules: rules,
+            reason: change.reason,
+            version: fromVersion,
+            canary: canary,
+            rate: rate,
+            maxFailures: maxFailures,
+            allowsPast: allowPast,
+            rejectsOverlap: rejectOverlap,
+            mappings: mappings
+        )
     }
 }
 
@@ -58,13 +59,13 @@ extension Session {
     private static let failedPolls = 40
 
     /// - Parameter asks: whether a user at a terminal confirms the result of a dry run first.
-    func migrate(_ body: JSONFields, isDryRun: Bool, asks: Bool) async throws {
+    func migrate(_ body: RuleMigrationRequest, isDryRun: Bool, asks: Bool) async throws {
         func send(_ query: String, _ label: String) async throws -> JSONValue {
             let request = APIRequest(
                 method: .post,
                 root: APIRequest.ownRoot,
                 path: "/migrations" + query,
-                body: .json(body.value),
+                body: .json(JSONValue(body)),
                 timeout: .seconds(600),
                 isForAllTenants: true,
                 subject: "the migration"
@@ -78,10 +79,11 @@ extension Session {
             }
         }
         if isDryRun || asks && self.terminal.showsProgress {
-            let preview = try await send("?dryRun=true", "trying the rules")
-            if isDryRun { return try self.show(preview) { MigrationText.preview(preview) } }
+            let answer = try await send("?dryRun=true", "trying the rules")
+            let preview = answer.read(as: MigrationPreview.self)
+            if isDryRun { return try self.show(answer) { MigrationText.preview(preview) } }
             for line in MigrationText.preview(preview) { Console.note(line) }
-            let expected = preview.digits("consistent")
+            let expected = String(preview.consistent)
             if let typed = Console.answer(to: "Type \(expected) to continue: "), typed != expected {
                 throw ClientFailure.usage("you did not type \(expected); nothing was changed")
             }
@@ -142,9 +144,12 @@ extension Session {
 enum MigrationText {
     private static let outcomes = ["migrated", "inconsistent", "denied", "overlapping", "unmatched", "gone"]
 
+    /// Of a migration's row.
+    static func counts(_ state: JSONValue) -> String { counts(outcomes.map { (state.digits($0), $0) }) }
+
     /// As in "300 migrated, 50 inconsistent". The first is given even if it is 0.
-    static func counts(_ value: JSONValue, _ names: [String] = outcomes) -> String {
-        names.filter { $0 == names[0] || value.digits($0) != "0" }.map { "\(value.digits($0)) \($0)" }
+    private static func counts(_ named: [(count: some CustomStringConvertible, name: String)]) -> String {
+        named.filter { $0.name == named[0].name || $0.count.description != "0" }.map { "\($0.count) \($0.name)" }
             .joined(separator: ", ")
     }
 
@@ -153,21 +158,26 @@ enum MigrationText {
         return "\(done) of \(state.digits("total")) instances: \(counts(state))"
     }
 
-    static func preview(_ preview: JSONValue) -> [String] {
-        var lines = [
-            "\(preview.digits("total")) instances: \(preview.digits("matching")) matching, "
-                + "\(preview.digits("unmatched")) unmatched",
-            "of those matching: " + counts(preview, ["consistent", "inconsistent", "denied", "overlapping"]),
+    static func preview(_ preview: MigrationPreview) -> [String] {
+        let matching = [
+            (preview.consistent, "consistent"), (preview.inconsistent, "inconsistent"), (preview.denied, "denied"),
+            (preview.overlapping, "overlapping"),
         ]
-        let rules = preview.member("rules")?.arrayValue ?? []
-        if rules.count > 1 { lines += rules.map { "  \(counts($0, ["matching", "consistent"])): \($0.text("rule"))" } }
-        lines += failures(Array((preview.member("failures")?.arrayValue ?? []).prefix(5)))
-        lines += (preview.member("warnings")?.arrayValue ?? []).map { "warning: \($0.stringValue ?? "")" }
+        var lines = [
+            "\(preview.total) instances: \(preview.matching) matching, \(preview.unmatched) unmatched",
+            "of those matching: " + counts(matching),
+        ]
+        for rule in preview.rules where preview.rules.count > 1 {
+            lines.append("  \(counts([(rule.matching, "matching"), (rule.consistent, "consistent")])): \(rule.text)")
+        }
+        lines += preview.failures.prefix(5).flatMap { failure($0.message, of: $0.instanceKey) }
+        lines += preview.warnings.map { "warning: \($0)" }
         return lines.map { TerminalText.sanitized($0) }
     }
 
     static func result(_ state: JSONValue, failures failed: [JSONValue]) -> [String] {
-        var lines = [progress(state)] + failures(failed)
+        var lines = [progress(state)]
+        lines += failed.flatMap { failure($0.text("errorMessage"), of: $0.text("processInstanceKey")) }
         if state.text("state") == "SUSPENDED" {
             let cause = ["CANARY": " after the canary", "FAILURE_LIMIT": " at the failure limit"][
                 state.text("pausedBy")
@@ -181,9 +191,7 @@ enum MigrationText {
         return lines.map { TerminalText.sanitized($0) }
     }
 
-    private static func failures(_ items: [JSONValue]) -> [String] {
-        items.flatMap { item in
-            item.text("errorMessage").split(separator: "\n").map { "  \(item.text("processInstanceKey")): \($0)" }
-        }
+    private static func failure(_ message: String, of instanceKey: String) -> [String] {
+        message.split(separator: "\n").map { "  \(instanceKey): \($0)" }
     }
 }

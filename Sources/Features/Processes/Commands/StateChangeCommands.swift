@@ -5,21 +5,12 @@ import JSON
 struct ReasonOption: ParsableArguments {
     @Option(help: ArgumentHelp("Why; kept in the instance's changes and in the audit log.", valueName: "text"))
     var reason: String?
+}
 
-    /// The request for a change of state.
-    func request(_ name: String, of key: KeyArgument, _ fields: JSONFields = JSONFields()) -> APIRequest {
-        var body = fields
-        body["reason"] = self.reason.map { .string($0) }
-        let subject = "process instance \(key)"
-        return APIRequest(
-            .post,
-            "process-instances",
-            key.text,
-            name,
-            root: APIRequest.ownRoot,
-            body: body,
-            about: subject
-        )
+extension APIRequest {
+    static func stateChange(_ name: String, of key: KeyArgument, _ message: some JSONConvertible) -> APIRequest {
+        let (body, subject) = (JSONFields(message), "process instance \(key)")
+        return APIRequest(.post, "process-instances", key.text, name, root: Self.ownRoot, body: body, about: subject)
     }
 }
 
@@ -50,9 +41,8 @@ struct RewindCommand: AsyncParsableCommand {
     @OptionGroup var common: CommonOptions
 
     func run() async throws {
-        var body = JSONFields(texts: ["to": self.to])
-        body["compensate"] = .bool(self.compensate)
-        let request = self.change.request("rewind", of: self.key, body)
+        let body = RewindRequest(elementID: self.to, compensates: self.compensate, reason: self.change.reason)
+        let request = APIRequest.stateChange("rewind", of: self.key, body)
         let text = "process instance \(self.key) rewound to \(self.to)"
         try await self.common.perform { try await $0.change(request, saying: text) }
     }
@@ -81,7 +71,8 @@ struct RepeatCommand: AsyncParsableCommand {
     @OptionGroup var common: CommonOptions
 
     func run() async throws {
-        let request = self.change.request("repetition", of: self.key, JSONFields(texts: ["elementId": self.element]))
+        let body = RepetitionRequest(elementID: self.element, reason: self.change.reason)
+        let request = APIRequest.stateChange("repetition", of: self.key, body)
         let text = "\(self.element) runs again in process instance \(self.key)"
         try await self.common.perform { try await $0.change(request, saying: text) }
     }
@@ -114,8 +105,8 @@ struct RebindCommand: AsyncParsableCommand {
     @OptionGroup var common: CommonOptions
 
     func run() async throws {
-        let body = JSONFields(texts: ["elementId": self.element, "provider": self.provider])
-        let request = self.change.request("rebinding", of: self.key, body)
+        let body = RebindingRequest(elementID: self.element, provider: self.provider, reason: self.change.reason)
+        let request = APIRequest.stateChange("rebinding", of: self.key, body)
         let text = "\(self.element) is bound to \(self.provider ?? "the next provider")"
         try await self.common.perform { try await $0.change(request, saying: text) }
     }
