@@ -18,19 +18,6 @@ enum DryRunRoutes {
     private static let previewLimit = 10_000
     private static let pageSize = 200
 
-    private static let target: Shape = [
-        "name": .text, "note": .text.orNull, "bytes": .integer.orNull, "rowCount": .integer, "rows": [.variables],
-        "columns": [["name": .text, "types": .variables, "empty nulls": .integer]],
-    ]
-
-    private static let job: Shape = ["elementId": .text, "hasRunner": .boolean]
-
-    private static let step: Shape = [
-        "elementId action": .text, "outcome": .words(["PREVIEWED", "SKIPPED", "STOPPED", "FAILED"]),
-        "reason": .text.orNull, "previewed skipped": .integer, "counts": .variables, "targets": [target],
-        "hasMoreTargets": .boolean,
-    ]
-
     static let routes: [Route] = [
         Route(
             .POST,
@@ -38,8 +25,8 @@ enum DryRunRoutes {
             "Start a dry run of a bundle",
             needs: .oneOf([.deploy]),
             audit: .processInstance.action("CREATE"),
-            takes: ["name": .name, "content": .text, "variables?": .variables, "tenantId?": .tenant],
-            gives: ["processInstanceKey": .key],
+            takes: DryRunRequest.shape,
+            gives: InstanceStartResult.shape,
             note: "`name` ends in `.bundle.yaml`. It deploys nothing, and changes nothing outside the run",
             handler: start
         ),
@@ -49,12 +36,7 @@ enum DryRunRoutes {
             "Get the report of a dry run",
             needs: .oneOf([.deploy]),
             audit: .processInstance,
-            gives: [
-                "processInstanceKey": .key,
-                "state": .words(["RUNNING", "COMPLETED", "STOPPED", "FAILED", "CANCELED"]),
-                "latestJob": job.orNull, "steps": [step],
-                "isTruncated": .boolean, "outputs": .anything,
-            ],
+            gives: ShownDryRun.shape,
             note: "`steps` is empty until the run has ended",
             handler: report
         ),
@@ -62,22 +44,22 @@ enum DryRunRoutes {
 
     @Sendable
     private static func start(_ call: Call) async throws -> Response {
-        let body = try call.object()
-        let name = try body.requiredString("name")
+        let body = try call.message(DryRunRequest.self)
+        let name = body.name
         guard BundleFile.isNamed(name) else {
             throw Problem.invalid("The name \(Problem.quoted(name)) must end in .bundle.yaml")
         }
-        let file = DeploymentResource(name: name, content: Array(try body.requiredString("content").utf8))
-        let tenantID = try body.tenantID()
+        let file = DeploymentResource(name: name, content: Array(body.content.utf8))
+        let tenantID = body.tenantID ?? defaultTenantID
         try await call.checkQuota(of: tenantID, startsInstance: true)
         let plugins = try await BundleRoutes.plugins(for: [file], call)
         let model = try await BundleRoutes.inTurn { Result { try Self.compile(file, plugins) } }.get()
-        let command = Command.StartDryRun(model, variables: try body.variables(), tenantID: tenantID)
+        let command = Command.StartDryRun(model, variables: body.variables ?? VariableDocument(), tenantID: tenantID)
         guard let run = try await call.submit(Command(command)).createdInstance else {
             throw Call.unexpectedAnswer(Command.StartDryRun.name)
         }
         call.note?.set(created: run.processInstanceKey, tenantID: tenantID)
-        return .json(JSONValue(members: ["processInstanceKey": .string(run.processInstanceKey.description)]))
+        return .message(InstanceStartResult(key: run.processInstanceKey.description))
     }
 
     /// What a deployment would refuse is refused here too.
@@ -106,22 +88,17 @@ enum DryRunRoutes {
             call.access?.belongs(to: run.text("tenantId", of: view)) != false
         else { throw Problem.notFound("There is no dry run with key \(key)") }
         var report = DryRunReport()
-        var state = "RUNNING"
-        var isTruncated = false
-        var outputs = JSONValue.null
+        var shown = ShownDryRun(key: key.description, state: "RUNNING")
         if run.integer("endDate", of: view) != nil {
-            isTruncated = try await addPreviews(of: key, to: &report, all)
+            shown.isTruncated = try await addPreviews(of: key, to: &report, all)
             try await addFaults(of: key, to: &report, all)
-            outputs = try await variable("outputs", of: key, all) ?? .null
-            state = report.ending ?? (run.text("state", of: view) == "COMPLETED" ? "COMPLETED" : "CANCELED")
+            shown.outputs = try await variable("outputs", of: key, all) ?? .null
+            shown.state = report.ending ?? (run.text("state", of: view) == "COMPLETED" ? "COMPLETED" : "CANCELED")
+            shown.steps = report.steps
+        } else {
+            shown.latestJob = try await latestJob(of: key, all)
         }
-        let job = state == "RUNNING" ? try await latestJob(of: key, all) : .null
-        return .json(
-            JSONValue(members: [
-                "processInstanceKey": .string(key.description), "state": .string(state), "latestJob": job,
-                "steps": .array(report.steps), "isTruncated": .bool(isTruncated), "outputs": outputs,
-            ])
-        )
+        return .message(shown)
     }
 
     private static func search(_ view: View, of run: Key, _ filters: SearchFilter...) -> SearchRequest {
@@ -142,15 +119,13 @@ enum DryRunRoutes {
         return try await call.page(request).rows.first.map(value)
     }
 
-    private static func latestJob(of run: Key, _ call: Call) async throws -> JSONValue {
+    private static func latestJob(of run: Key, _ call: Call) async throws -> ShownDryRunJob? {
         var request = search(.job, of: run)
         request.sort = [SearchSort(field: View.job.position("jobKey"), isDescending: true)]
         request.limit = 1
-        guard let job = try await call.page(request).rows.first else { return .null }
-        return JSONValue(members: [
-            "elementId": .string(job.text("elementId", of: .job)),
-            "hasRunner": .bool(!job.text("worker", of: .job).isEmpty),
-        ])
+        return try await call.page(request).rows.first.map {
+            ShownDryRunJob(elementID: $0.text("elementId", of: .job), hasRunner: !$0.text("worker", of: .job).isEmpty)
+        }
     }
 
     /// - Returns: whether there are more than a report takes.

@@ -22,8 +22,8 @@ enum RunAgainRoute {
         "Run a run of a bundle again, with its inputs, its requester and its place in its schedule",
         needs: .oneOf([.createInstance]),
         audit: .processInstance.action("CREATE"),
-        takes: ["variables?": .variables, "cancel?": .boolean, "reason?": .text, "processDefinitionKey?": .key],
-        gives: ["processInstanceKey processDefinitionKey": .key, "processDefinitionVersion": .integer],
+        takes: RunAgainRequest.shape,
+        gives: RestartedRun.shape,
         note: "By default with the latest version. `variables` replace inputs. A run at an incident is cancelled "
             + "unless `cancel` is false. Also needs `UPDATE_PROCESS_INSTANCE`",
         handler: runAgain
@@ -33,9 +33,10 @@ enum RunAgainRoute {
     private static func runAgain(_ call: Call) async throws -> Response {
         let (key, body) = (try call.key("processInstanceKey"), try call.object(isRequired: false))
         let run = try await call.existingRow(.processInstance, key)
-        let creation = try await creation(of: key, run, version: try body.key("processDefinitionKey"), call.seeingAll)
+        let request = try RunAgainRequest(request: body)
+        let creation = try await creation(of: key, run, version: request.definitionKey, call.seeingAll)
         var command = RunAgain(key, as: creation)
-        (command.inputs, command.cancels) = (try body.variables(), try body.bool("cancel"))
+        (command.inputs, command.cancels) = (request.inputs ?? VariableDocument(), request.cancels)
         command.reason = try call.reason(in: body)
         var details: [[UInt8]] = []
         try await call.seeingAll.forEachRow(
@@ -52,12 +53,9 @@ enum RunAgainRoute {
             ? try await call.submit(Command(command)) : try await startDuringUpgrade(key, run, command, call)
         guard let created = answer.createdInstance else { throw Call.unexpectedAnswer(RunAgain.name) }
         call.note?.set(created: created.processInstanceKey, tenantID: creation.tenantID)
-        return .json(
-            JSONValue(members: [
-                "processInstanceKey": .string(created.processInstanceKey.description),
-                "processDefinitionKey": .string(created.definitionKey.description),
-                "processDefinitionVersion": .int(Int64(created.version)),
-            ])
+        let started = created.processInstanceKey.description
+        return .message(
+            RestartedRun(key: started, definitionKey: created.definitionKey, version: Int64(created.version))
         )
     }
 

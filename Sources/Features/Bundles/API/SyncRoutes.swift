@@ -15,15 +15,7 @@ enum SyncRoutes {
             "/thalweg/v1/syncs",
             "List the sync steps of the latest version of each bundle",
             needs: .login,
-            gives: [
-                "items": [
-                    [
-                        "processDefinitionKey": .key, "processDefinitionId tenantId": .text,
-                        "elementId": .text.orNull, "bundle": .variables,
-                    ]
-                ],
-                "page": ["totalItems": .integer],
-            ],
+            gives: CountedList<ListedSync>.shape,
             note: "Up to 1,000, of definitions that the caller may read. `bundle` runs the step by itself",
             handler: list
         )
@@ -36,7 +28,7 @@ enum SyncRoutes {
             .compare(field: view.position("isLatestVersion"), .equal, values: [.integer(1)]),
             .compare(field: view.position("resourceName"), .like, values: [.text("*.bundle.y*ml")]),
         ])
-        var items: [JSONValue] = []
+        var items: [ListedSync] = []
         try await call.forEachPage(of: view, filter, pageSize: 1_000) { rows in
             for row in rows where items.count < syncLimit {
                 guard case .integer(let key) = row.values[0],
@@ -45,17 +37,17 @@ enum SyncRoutes {
                     !id.hasPrefix(SyncSteps.namePrefix), let steps = try await steps(of: Key(key), call)
                 else { continue }
                 items += steps.main.prefix(syncLimit - items.count).map { step in
-                    JSONValue(members: [
-                        "processDefinitionKey": .string("\(key)"), "processDefinitionId": .string(id),
-                        "tenantId": .string(tenantID),
-                        "elementId": step.objectValue?["id"]?.stringValue.map { .string($0) } ?? .null,
-                        "bundle": steps.alone(step),
-                    ])
+                    ListedSync(
+                        definitionKey: Key(key),
+                        processID: id,
+                        tenantID: tenantID,
+                        elementID: step.objectValue?["id"]?.stringValue,
+                        bundle: steps.alone(step)
+                    )
                 }
             }
         }
-        let page = JSONValue(members: ["totalItems": .int(Int64(items.count))])
-        return .json(JSONValue(members: ["items": .array(items), "page": page]))
+        return .message(CountedList(items))
     }
 
     /// For a definition that a search has shown to the caller.

@@ -4,7 +4,6 @@ import Basics
 import BuiltInJobs
 import Bundles
 import HTTPAPI
-import JSON
 import JobSchema
 import PluginsFeature
 import ProcessEngine
@@ -19,33 +18,29 @@ enum ValidationRoute {
         "Check a bundle or a BPMN model without deploying it",
         needs: .oneOf([.deploy]),
         audit: .resource.readOnly,
-        takes: ["name": .name, "content": .text],
-        gives: [
-            "findings": [["line column": .integer, "elementId": .text.orNull, "rule message advice": .text]],
-            "warnings": [.text], "model": .text.orNull,
-        ],
+        takes: FileValidationRequest.shape,
+        gives: FileValidationResult.shape,
         note: "`name` ends in `.bundle.yaml` or `.bpmn`. `model` is the BPMN that a valid bundle compiles to",
         handler: validate
     )
 
     @Sendable
     private static func validate(_ call: Call) async throws -> Response {
-        let body = try call.object()
-        let name = try body.requiredString("name")
+        let body = try call.message(FileValidationRequest.self)
+        let name = body.name
         guard BundleFile.isNamed(name) || name.lowercased().hasSuffix(".bpmn") else {
             throw Problem.invalid("The name \(Problem.quoted(name)) must end in .bundle.yaml or .bpmn")
         }
-        let content = Array(try (body.string("content") ?? body.requiredString("content")).utf8)
-        let resource = DeploymentResource(name: name, content: content)
+        let resource = DeploymentResource(name: name, content: Array(body.content.utf8))
         let plugins = try await BundleRoutes.plugins(for: [resource], call)
-        return .json(try await BundleRoutes.inTurn { Self.report(on: resource, plugins) })
+        return .message(try await BundleRoutes.inTurn { Self.report(on: resource, plugins) })
     }
 
-    private static func report(on resource: DeploymentResource, _ plugins: [PluginManifest]) -> JSONValue {
+    private static func report(on resource: DeploymentResource, _ plugins: [PluginManifest]) -> FileValidationResult {
         let (name, content) = (resource.name, resource.content)
         var findings: [ValidationFinding] = []
         var warnings: [String] = []
-        var model = JSONValue.null
+        var model: String?
         do {
             if BundleFile.isNamed(name) {
                 let bundle = try CompiledBundle.compile(
@@ -54,7 +49,7 @@ enum ValidationRoute {
                     jobs: BuiltInJobs.declarations,
                     plugins: plugins
                 )
-                (warnings, model) = (bundle.warnings, .string(String(decoding: bundle.model, as: UTF8.self)))
+                (warnings, model) = (bundle.warnings, String(decoding: bundle.model, as: UTF8.self))
             } else {
                 warnings = try BPMNParser.parse(content, resourceName: name).warnings
                 // These come as text, without the position that a finding has.
@@ -64,17 +59,17 @@ enum ValidationRoute {
         } catch {
             findings = error.findings
         }
-        return JSONValue(members: [
-            "findings": .array(findings.map(Self.json)), "warnings": .array(warnings.map { .string($0) }),
-            "model": model,
-        ])
+        return FileValidationResult(findings: findings.map(Self.shown), warnings: warnings, model: model)
     }
 
-    private static func json(_ finding: ValidationFinding) -> JSONValue {
-        JSONValue(members: [
-            "line": .int(Int64(finding.line)), "column": .int(Int64(finding.column)),
-            "elementId": finding.elementID.map { .string($0) } ?? .null, "rule": .string(finding.rule.rawValue),
-            "message": .string(finding.message), "advice": .string(finding.advice),
-        ])
+    private static func shown(_ finding: ValidationFinding) -> FileValidationFinding {
+        FileValidationFinding(
+            line: Int64(finding.line),
+            column: Int64(finding.column),
+            elementID: finding.elementID,
+            rule: finding.rule.rawValue,
+            message: finding.message,
+            advice: finding.advice
+        )
     }
 }

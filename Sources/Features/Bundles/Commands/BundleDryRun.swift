@@ -1,5 +1,6 @@
 import CommandLineClient
 import JSON
+import ProcessesFeature
 import Synchronization
 
 /// `thalweg bundles run --dry-run`.
@@ -13,20 +14,20 @@ struct BundleDryRun {
 
     func run(_ file: [UInt8], named name: String, variables: JSONValue) async throws {
         let connection = self.session.connection
-        var body = JSONFields(texts: ["name": name, "content": Self.text(of: file), "tenantId": connection.tenant])
-        body["variables"] = variables
+        var message = DryRunRequest(name: name, content: Self.text(of: file), tenantID: connection.tenant)
+        message.variables = .init(given: variables)
+        let body = JSONFields(message)
         let start = APIRequest(.post, "dry-runs", root: APIRequest.ownRoot, body: body, about: "the dry run")
-        let key = try await connection.send(start).text("processInstanceKey")
-        let report = try await self.report(of: key)
-        let steps = report.member("steps")?.arrayValue ?? []
-        try self.session.show(report) {
+        let key = try await connection.send(start).read(as: InstanceStartResult.self).key
+        let answer = try await self.report(of: key)
+        let report = answer.read(as: ShownDryRun.self)
+        let steps = report.steps.map { $0.read(as: ShownDryRunStep.self) }
+        try self.session.show(answer) {
             (steps.flatMap(self.lines(of:)) + Self.summary(of: report, steps)).map { TerminalText.sanitized($0) }
         }
-        if report.text("state") == "CANCELED" { throw ClientFailure.refused("dry run \(key) was cancelled") }
-        guard let failed = steps.first(where: { $0.text("outcome") == "FAILED" }) else { return }
-        throw ClientFailure.refused(
-            "dry run \(key) has failed at \(failed.text("elementId")): \(failed.text("reason"))"
-        )
+        if report.state == "CANCELED" { throw ClientFailure.refused("dry run \(key) was cancelled") }
+        guard let failed = steps.first(where: { $0.outcome == "FAILED" }) else { return }
+        throw ClientFailure.refused("dry run \(key) has failed at \(failed.elementID): \(failed.reason ?? "")")
     }
 
     /// A bundle may be in UTF-16, with a byte order mark.
@@ -47,12 +48,12 @@ struct BundleDryRun {
         var waiting = (step: "", since: ContinuousClock.now, isTold: false)
         return try await self.session.withProgress({ label.withLock { $0 } }) {
             while true {
-                let report = try await self.session.connection.send(request)
-                guard report.text("state") == "RUNNING" else { return report }
-                let job = report.member("latestJob") ?? .null
-                let step = job.text("elementId")
+                let answer = try await self.session.connection.send(request)
+                let report = answer.read(as: ShownDryRun.self)
+                guard report.state == "RUNNING" else { return answer }
+                let step = report.latestJob?.elementID ?? ""
                 label.withLock { $0 = "dry run \(key)" + (step.isEmpty ? "" : " is at \(step)") }
-                if step != waiting.step || job.member("hasRunner")?.boolValue != false {
+                if step != waiting.step || report.latestJob?.hasRunner != false {
                     waiting = (step, .now, false)
                 } else if !waiting.isTold, waiting.since.duration(to: .now) > Self.patience {
                     waiting.isTold = true
@@ -66,65 +67,62 @@ struct BundleDryRun {
         }
     }
 
-    private static func summary(of report: JSONValue, _ steps: [JSONValue]) -> [String] {
+    private static func summary(of report: ShownDryRun, _ steps: [ShownDryRunStep]) -> [String] {
         var lines: [String] = []
-        if let outputs = report.member("outputs"), !outputs.isNull { lines.append("outputs: \(outputs.compactText)") }
-        if report.member("isTruncated")?.boolValue == true {
+        if !report.outputs.isNull { lines.append("outputs: \(report.outputs.compactText)") }
+        if report.isTruncated {
             lines.append("The figures cover only the first executions of the steps. Try it with less data.")
         }
-        let stop = steps.first { $0.text("outcome") == "STOPPED" }.map {
-            " It has stopped at \($0.text("elementId")), because later steps need that step."
+        let stop = steps.first { $0.outcome == "STOPPED" }.map {
+            " It has stopped at \($0.elementID), because later steps need that step."
         }
-        return lines + ["Dry run \(report.text("processInstanceKey")): nothing was written.\(stop ?? "")"]
+        return lines + ["Dry run \(report.key): nothing was written.\(stop ?? "")"]
     }
 
-    private func lines(of step: JSONValue) -> [String] {
-        func count(_ name: String) -> Int { step.member(name)?.integerValue ?? 0 }
-        var facts = Self.numbers(step.member("counts")).map { "\($0.name) \(TerminalText.grouped($0.count))" }
-        if count("previewed") > 1 { facts.insert("\(TerminalText.grouped(count("previewed"))) times", at: 0) }
-        let times = count("skipped") > 1 ? " \(TerminalText.grouped(count("skipped"))) times" : ""
-        switch step.text("outcome") {
+    private func lines(of step: ShownDryRunStep) -> [String] {
+        var facts = Self.numbers(step.counts).map { "\($0.name) \(TerminalText.grouped($0.count))" }
+        if step.previewed > 1 { facts.insert("\(TerminalText.grouped(step.previewed)) times", at: 0) }
+        let times = step.skipped > 1 ? " \(TerminalText.grouped(step.skipped)) times" : ""
+        switch step.outcome {
         case "FAILED": facts.append("failed")
-        case "STOPPED": facts.append("stopped here: \(step.text("reason"))")
-        default: if count("skipped") > 0 { facts.append("skipped\(times): \(step.text("reason"))") }
+        case "STOPPED": facts.append("stopped here: \(step.reason ?? "")")
+        default: if step.skipped > 0 { facts.append("skipped\(times): \(step.reason ?? "")") }
         }
-        let action = step.text("action").isEmpty ? "" : " (\(step.text("action")))"
-        var lines = ["\(step.text("elementId"))\(action): \(facts.isEmpty ? "done" : facts.joined(separator: ", "))"]
-        lines += (step.member("targets")?.arrayValue ?? []).flatMap(self.lines(ofTarget:)).map {
+        let action = step.action.isEmpty ? "" : " (\(step.action))"
+        var lines = ["\(step.elementID)\(action): \(facts.isEmpty ? "done" : facts.joined(separator: ", "))"]
+        lines += step.targets.flatMap(self.lines(ofTarget:)).map {
             $0.isEmpty ? "" : "  " + $0
         }
-        if step.member("hasMoreTargets")?.boolValue == true { lines.append("  and further targets") }
+        if step.hasMoreTargets { lines.append("  and further targets") }
         return lines + [""]
     }
 
-    private func lines(ofTarget target: JSONValue) -> [String] {
-        let total = target.member("rowCount")?.integerValue ?? 0
-        let bytes = target.member("bytes")?.integerValue
+    private func lines(ofTarget target: ShownDryRunTarget) -> [String] {
+        let (total, bytes, columns) = (target.rowCount, target.bytes, target.columns)
         var sizes = bytes.map { ["\(TerminalText.grouped($0)) bytes"] } ?? []
         if total > 0 || bytes == nil {
             sizes.insert("\(TerminalText.grouped(total)) row\(total == 1 ? "" : "s")", at: 0)
         }
-        var lines = ["to \(target.text("name")): \(sizes.joined(separator: ", "))"]
-        if !target.text("note").isEmpty { lines.append(target.text("note")) }
-        let columns = target.member("columns")?.arrayValue ?? []
+        var lines = ["to \(target.name): \(sizes.joined(separator: ", "))"]
+        if let note = target.note, !note.isEmpty { lines.append(note) }
         guard !columns.isEmpty else { return lines }
-        var rows = Table(columns.map { .text($0.text("name")) })
-        for row in target.member("rows")?.arrayValue ?? [] {
-            rows.append(columns.map { Self.cell(row.member($0.text("name"))) })
+        var rows = Table(columns.map { .text($0.name) })
+        for row in target.rows {
+            rows.append(columns.map { Self.cell(row.member($0.name)) })
         }
         var census = Table([.key("COLUMN"), .text("TYPES"), .number("NULL"), .number("EMPTY")])
         for column in columns {
-            let types = Self.numbers(column.member("types"))
+            let types = Self.numbers(column.types)
             let named = types.map { types.count == 1 ? $0.name : "\($0.name) (\(TerminalText.grouped($0.count)))" }
-            let shares = ["nulls", "empty"].map { Self.share(column.member($0)?.integerValue ?? 0, of: total) }
-            census.append([column.text("name"), named.joined(separator: ", ")] + shares)
+            let shares = [column.nulls, column.empty].map { Self.share($0, of: total) }
+            census.append([column.name, named.joined(separator: ", ")] + shares)
         }
         let width = self.session.terminal.width.map { $0 - 2 }
         return lines + [""] + rows.lines(fitting: width) + [""] + census.lines(fitting: width)
     }
 
-    private static func numbers(_ object: JSONValue?) -> [(name: String, count: Int)] {
-        (object?.objectValue?.members ?? []).map { ($0.key, $0.value.integerValue ?? 0) }
+    private static func numbers(_ object: JSONValue) -> [(name: String, count: Int)] {
+        (object.objectValue?.members ?? []).map { ($0.key, $0.value.integerValue ?? 0) }
     }
 
     /// As JSON, so that `"7"` differs from `7`, and an empty text from null.

@@ -1,6 +1,7 @@
 import CommandLineClient
 import CommandParsing
 import JSON
+import ProcessesFeature
 
 struct BundleRerunCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
@@ -39,9 +40,11 @@ struct BundleRerunCommand: AsyncParsableCommand {
 
     func run() async throws {
         try await self.common.perform { session in
-            var body = JSONFields(texts: ["reason": self.reason])
-            body["variables"] = try self.variables.load()
-            if self.cancels || self.keeps { body["cancel"] = .bool(self.cancels) }
+            let body = RunAgainRequest(
+                inputs: try self.variables.load().map { .init(given: $0) },
+                cancels: self.cancels || self.keeps ? self.cancels : nil,
+                reason: self.reason
+            )
             let answer = try await session.connection.send(
                 APIRequest(
                     .post,
@@ -49,11 +52,11 @@ struct BundleRerunCommand: AsyncParsableCommand {
                     self.key.text,
                     "rerun",
                     root: APIRequest.ownRoot,
-                    body: body,
+                    body: JSONFields(body),
                     about: "run \(self.key)"
                 )
             )
-            try session.show(answer) { [answer.text("processInstanceKey")] }
+            try session.show(answer) { [answer.read(as: RestartedRun.self).key] }
         }
     }
 }

@@ -1,6 +1,7 @@
 import CommandLineClient
 import CommandParsing
 import JSON
+import ProcessesFeature
 
 struct BundleRetryCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
@@ -36,10 +37,11 @@ struct BundleRetryCommand: AsyncParsableCommand {
 
     func run() async throws {
         try await self.common.perform { session in
-            var body = JSONFields(texts: ["reason": self.reason])
-            body["variables"] = try self.variables.load()
-            body["accept"] = self.accepted.value
-            if let bundle = self.bundle { return try await Self.retryAll(of: bundle, body, in: session) }
+            var body = RunRetryRequest()
+            body.options.inputs = try self.variables.load().map { .init(given: $0) }
+            body.options.reason = self.reason
+            body.options.accepted = self.accepted.names.isEmpty ? nil : self.accepted.names
+            if let bundle = self.bundle { return try await Self.retryAll(of: bundle, body.options, in: session) }
             try await session.forEach(self.keys) { key in
                 let answer = try await session.connection.send(
                     APIRequest(
@@ -48,23 +50,23 @@ struct BundleRetryCommand: AsyncParsableCommand {
                         key.text,
                         "retry",
                         root: APIRequest.ownRoot,
-                        body: body,
+                        body: JSONFields(body),
                         about: "run \(key)"
                     )
                 )
-                try session.show(answer) { [Self.line(key.text, answer)] }
+                try session.show(answer) { [Self.line(key.text, summary: answer.read(as: RetriedRun.self).summary)] }
             }
         }
     }
 
-    private static func line(_ key: String, _ item: JSONValue) -> String {
-        let error = item.text("error")
-        return TerminalText.sanitizedLines(error.isEmpty ? "run \(key) retries \(item.text("summary"))" : error)
+    private static func line(_ key: String, summary: String, error: String = "") -> String {
+        TerminalText.sanitizedLines(error.isEmpty ? "run \(key) retries \(summary)" : error)
     }
 
-    private static func retryAll(of bundle: String, _ fields: JSONFields, in session: Session) async throws {
+    private static func retryAll(of bundle: String, _ options: RunRetryOptions, in session: Session) async throws {
         let key = try await BundleCommand.definition(of: bundle, in: session).text("processDefinitionKey")
-        var (body, items) = (fields, [JSONValue]())
+        var (body, items) = (BundleRetryRequest(), [JSONValue]())
+        body.options = options
         while true {
             var request = APIRequest(
                 .post,
@@ -72,22 +74,23 @@ struct BundleRetryCommand: AsyncParsableCommand {
                 key,
                 "retries",
                 root: APIRequest.ownRoot,
-                body: body,
+                body: JSONFields(body),
                 about: "bundle \(bundle)"
             )
             request.timeout = .seconds(120)
             let answer = try await session.connection.send(request)
             items += answer.member("items")?.arrayValue ?? []
-            guard let next = answer.member("next") else { break }
-            body["after"] = next
+            guard let next = answer.read(as: BundleRetryPage.self).next else { break }
+            body.after = next
             if !session.isJSON { Console.note("\(items.count) runs so far") }
         }
+        let outcomes = items.map { $0.read(as: BundleRetryOutcome.self) }
         try session.show(JSONValue(members: ["items": .array(items)])) {
             items.isEmpty
                 ? ["no earlier version of \(bundle) has a failed run"]
-                : items.map { Self.line($0.text("processInstanceKey"), $0) }
+                : outcomes.map { Self.line($0.instanceKey, summary: $0.summary ?? "", error: $0.error ?? "") }
         }
-        let refused = items.count { !$0.text("error").isEmpty }
+        let refused = outcomes.count { $0.error?.isEmpty == false }
         if refused > 0 { throw ClientFailure.refused("\(refused) of \(items.count) runs could not be retried") }
     }
 }
