@@ -1,7 +1,6 @@
 import Basics
 import Gateway
 import HTTPAPI
-import JSON
 import ProcessEngine
 import ProcessesFeature
 
@@ -9,11 +8,6 @@ import ProcessesFeature
 enum DeployedFileRoutes {
     private static let kinds = ["form", "decision", "service", "resource", "process"]
     private static let view = View.resourceVersion
-
-    private static let fileShape: Shape = [
-        "key": .key, "resourceName content": .text, "version": .integer, "deployedBy": .text.orNull,
-        "deploymentDate": .date.orNull,
-    ]
 
     static let routes: [Route] = [
         Route(
@@ -23,10 +17,7 @@ enum DeployedFileRoutes {
             needs: .login,
             audit: .resource,
             query: ["formId?": .name, "consistency?": .consistency],
-            gives: [
-                "items": [["formKey": .key, "formId resourceName tenantId": .text, "version": .integer]],
-                "page": ["totalItems": .integer],
-            ],
+            gives: CountedList<ListedForm>.shape,
             note: "Shows those that the caller may read as resources",
             handler: forms
         ),
@@ -40,7 +31,7 @@ enum DeployedFileRoutes {
                 "kind": .words(kinds), "id": .name, "version?": .integer(from: 1), "deployedWith?": .key,
                 "consistency?": .consistency,
             ]),
-            gives: ["items": [fileShape]],
+            gives: ItemList<ShownDeployedFile>.shape,
             note: "The latest version, or `version`, or the one that the binding `deployment` gives the process "
                 + "definition `deployedWith`. Needs permission to read it",
             handler: files
@@ -61,22 +52,21 @@ enum DeployedFileRoutes {
 
     @Sendable
     private static func forms(_ call: Call) async throws -> Response {
-        var latest: [Place: JSONValue] = [:]
+        var latest: [Place: ListedForm] = [:]
         let wanted = call.queryText("formId").map { [view.equals("resourceId", .text($0))] } ?? []
         // Later versions have higher keys.
         try await call.forEachRow(of: view, .all(wanted + [view.equals("kind", .text("form")), isNotDeleted])) { row in
             let version = row.integer("version", of: view) ?? 0
             let (id, tenantID) = (row.text("resourceId", of: view), row.text("tenantId", of: view))
-            latest[Place(name: "\(id) \(tenantID)", version: wanted.isEmpty ? 0 : version)] = JSONValue(members: [
-                "formKey": .string(String(row.integer("resourceKey", of: view) ?? 0)), "formId": .string(id),
-                "resourceName": .string(row.text("resourceName", of: view)), "tenantId": .string(tenantID),
-                "version": .int(version),
-            ])
+            latest[Place(name: "\(id) \(tenantID)", version: wanted.isEmpty ? 0 : version)] = ListedForm(
+                key: String(row.integer("resourceKey", of: view) ?? 0),
+                id: id,
+                resourceName: row.text("resourceName", of: view),
+                tenantID: tenantID,
+                version: version
+            )
         }
-        let page = JSONValue(members: ["totalItems": .int(Int64(latest.count))])
-        return .json(
-            JSONValue(members: ["items": .array(latest.sorted { $0.key < $1.key }.map(\.value)), "page": page])
-        )
+        return .message(CountedList(latest.sorted { $0.key < $1.key }.map(\.value)))
     }
 
     @Sendable
@@ -103,7 +93,7 @@ enum DeployedFileRoutes {
             let imported = DeployedResource(row)
             items.append(item(key, imported.file, version: imported.version, row, of: view))
         }
-        return .json(JSONValue(members: ["items": .array(items)]))
+        return .message(ItemList(items))
     }
 
     private static func process(_ id: String, _ call: Call) async throws -> Response {
@@ -115,7 +105,7 @@ enum DeployedFileRoutes {
         let file = DeploymentResource(name: row.text("resourceName", of: view), content: model ?? [])
         let origin = try await call.seeingAll.existingRow(.definitionOrigin, key)
         let found = item(key, file, version: row.integer("version", of: view) ?? 0, origin, of: .definitionOrigin)
-        return .json(JSONValue(members: ["items": .array([found])]))
+        return .message(ItemList([found]))
     }
 
     /// A file that was unchanged in a deployment has kept its earlier version, and that deployment's key.
@@ -140,14 +130,16 @@ enum DeployedFileRoutes {
     }
 
     private static func item(_ key: Key, _ file: DeploymentResource, version: Int64, _ origin: ViewRow?, of view: View)
-        -> JSONValue
+        -> ShownDeployedFile
     {
         let author = origin?.text("deployedBy", of: view) ?? ""
-        return JSONValue(members: [
-            "key": .string(key.description), "resourceName": .string(file.name), "version": .int(version),
-            "deployedBy": author.isEmpty ? .null : .string(author),
-            "deploymentDate": origin?.integer("deployedAt", of: view).map { .string(DateTime.text($0)) } ?? .null,
-            "content": .string(Base64.encode(file.content)),
-        ])
+        return ShownDeployedFile(
+            key: key,
+            resourceName: file.name,
+            version: version,
+            deployedBy: author.isEmpty ? nil : author,
+            deployedAt: origin?.integer("deployedAt", of: view),
+            content: Base64.encode(file.content)
+        )
     }
 }

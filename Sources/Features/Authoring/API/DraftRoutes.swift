@@ -48,9 +48,9 @@ enum DraftRoutes {
             "Store a draft",
             needs: editor,
             audit: RouteAudit.resource.readOnly,
-            takes: ["text": .text, "details?": .variables],
+            takes: EditorDraftRequest.shape,
             query: ["basedOn?": .key],
-            gives: ["version": .key],
+            gives: SavedEditorDraft.shape,
             note: basedOnNote,
             handler: save
         ),
@@ -84,24 +84,21 @@ enum DraftRoutes {
 
     @Sendable
     private static func save(_ call: Call) async throws -> Response {
-        let body = try call.object()
-        guard let text = try body.string("text"), text.utf8.count <= SaveEditorDraft.textBytes else {
-            throw Problem.invalid("A draft needs a 'text' of at most \(SaveEditorDraft.textBytes >> 20) MiB")
-        }
-        let bytes = body.json("details") ?? Array("{}".utf8)
+        let body = try call.message(EditorDraftRequest.self)
+        let bytes = body.details
         guard bytes.count <= detailBytes, let details = try? JSONParser.parse(bytes), details.objectValue != nil else {
             throw Problem.invalid("'details' must be an object of at most \(detailBytes >> 10) KiB")
         }
         let command = SaveEditorDraft(
             try name(call),
             of: owner(call),
-            text: text,
+            text: body.text,
             details: String(decoding: details.serialized(), as: UTF8.self),
             basedOn: try basedOn(call)
         )
         guard case .made(let version, _) = try await call.submit(Command(command)) else {
             throw Call.unexpectedAnswer(SaveEditorDraft.name)
         }
-        return .json(JSONValue(members: ["version": .string(version.description)]))
+        return .message(SavedEditorDraft(version: version))
     }
 }

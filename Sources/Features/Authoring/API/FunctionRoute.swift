@@ -1,7 +1,6 @@
 import Basics
 import FEEL
 import HTTPAPI
-import JSON
 
 /// The built-in functions of FEEL, which the editors suggest.
 enum FunctionRoute {
@@ -10,12 +9,11 @@ enum FunctionRoute {
         "/thalweg/v1/feel-functions",
         "List the built-in functions of FEEL with their parameters",
         needs: .login,
-        gives: ["items": [["name": .text, "signatures": [[.text]]]]]
+        gives: ItemList<ListedFEELFunction>.shape
     ) { _ in
         let items = BuiltinFunction.all.sorted { $0.key < $1.key }.map { name, function in
-            let signatures = function.signatures.map { JSONValue.array($0.names.map { .string($0) }) }
-            return JSONValue(members: ["name": .string(name), "signatures": .array(signatures)])
+            ListedFEELFunction(name: name, signatures: function.signatures.map(\.names))
         }
-        return .json(JSONValue(members: ["items": .array(items)]))
+        return .message(ItemList(items))
     }
 }

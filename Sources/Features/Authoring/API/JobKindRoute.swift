@@ -11,38 +11,28 @@ enum JobKindRoute {
         "/thalweg/v1/job-kinds",
         "List the built-in jobs with their arguments",
         needs: .login,
-        gives: [
-            "items": [
-                [
-                    "type description": .text, "needs": Shape.words(["command", "host", "folder"]).orNull,
-                    "arguments": [
-                        [
-                            "name type description": .text, "isRequired": .boolean, "values actions": [.text],
-                            "default": .anything,
-                        ]
-                    ],
-                ]
-            ]
-        ],
+        gives: ItemList<ListedJobKind>.shape,
         note: "An argument with `actions` applies only if the argument `action` is one of them"
     ) { _ in
-        .json(JSONValue(members: ["items": .array(BuiltInJobs.declarations.map(json))]))
+        .message(ItemList(BuiltInJobs.declarations.map(listed)))
     }
 
-    private static func json(_ job: JobDeclaration) -> JSONValue {
+    private static func listed(_ job: JobDeclaration) -> ListedJobKind {
         let required = job.publicArguments.requirements.filter { $0.count == 1 }.joined()
         let arguments = job.publicArguments.map { argument in
             let (type, values) = self.type(argument.type)
-            return JSONValue(members: [
-                "name": .string(argument.name), "type": .string(type), "description": .string(argument.summary),
-                "isRequired": .bool(required.contains(argument.name)), "values": .array(values.map { .string($0) }),
-                "actions": .array(argument.actions.map { .string($0) }), "default": argument.defaultValue ?? .null,
-            ])
+            return ListedJobArgument(
+                name: argument.name,
+                type: type,
+                summary: argument.summary,
+                isRequired: required.contains(argument.name),
+                values: values,
+                actions: argument.actions,
+                defaultValue: argument.defaultValue ?? .null
+            )
         }
-        return JSONValue(members: [
-            "type": .string(JobDeclaration.typePrefix + job.name), "description": .string(job.summary),
-            "needs": job.needs.map { .string($0.rawValue) } ?? .null, "arguments": .array(arguments),
-        ])
+        let type = JobDeclaration.typePrefix + job.name
+        return ListedJobKind(type: type, summary: job.summary, needs: job.needs?.rawValue, arguments: arguments)
     }
 
     private static func type(_ type: JobArgument.ValueType) -> (name: String, values: [String]) {

@@ -42,7 +42,10 @@ struct FormsListCommand: AsyncParsableCommand {
     private static let format = ListFormat(
         emptyText: "no forms",
         columns: [.text("FORM"), .number("VERSION"), .key("KEY"), .text("FILE").dropped(1)],
-        cells: { [$0.text("formId"), $0.digits("version"), $0.text("formKey"), $0.text("resourceName")] }
+        cells: { item in
+            let form = item.read(as: ListedForm.self)
+            return [form.id, String(form.version), form.key, form.resourceName]
+        }
     )
 
     func run() async throws {
@@ -79,7 +82,8 @@ struct FormsShowCommand: AsyncParsableCommand {
             if let tenant = session.connection.tenant { path += "&tenantId=" + tenant.percentEncoded }
             let request = APIRequest(method: .get, root: APIRequest.ownRoot, path: path, subject: "form \(self.formID)")
             let item = try SearchPage(try await session.connection.send(request)).items.first
-            guard let file = item?.member("content")?.stringValue.flatMap({ Base64.decode($0) }) else {
+            guard let file = item.flatMap({ Base64.decode($0.read(as: ShownDeployedFile.self).content) }), !file.isEmpty
+            else {
                 throw ClientFailure.refused("the response has no file; check that --url points to a Thalweg server")
             }
             if session.isJSON { return try Console.line(JSONText.parse(file).compactText) }
