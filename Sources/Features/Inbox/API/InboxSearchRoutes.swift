@@ -41,9 +41,7 @@ enum InboxSearchRoutes {
             audit: .userTask,
             takes: .search(.of(.userTask)),
             query: ["consistency?": .consistency],
-            gives: [
-                "items": [["processDefinitionId name": .text]], "page": ["totalItems": .integer], "groups": [.text],
-            ],
+            gives: TaskFilterChoices.shape,
             handler: choices
         ),
         OwnRequestsRoute.route,
@@ -156,14 +154,7 @@ enum InboxSearchRoutes {
             (request.filter, request.position) = (.all([filter, isNew]), .after([last.values[0]]))
         }
         let groups = Set(lists.flatMap { (try? JSONParser.parse($0))?.arrayValue?.compactMap(\.stringValue) ?? [] })
-        let named = processes.sorted { $0.key < $1.key }.map {
-            JSONValue(members: ["processDefinitionId": .string($0.key), "name": .string($0.value)])
-        }
-        return .json(
-            JSONValue(members: [
-                "items": .array(named), "page": JSONValue(members: ["totalItems": .int(Int64(named.count))]),
-                "groups": .array(groups.sorted().map { .string($0) }),
-            ])
-        )
+        let named = processes.sorted { $0.key < $1.key }.map { TaskFilterProcess(id: $0.key, name: $0.value) }
+        return .message(TaskFilterChoices(processes: CountedList(named), groups: groups.sorted()))
     }
 }

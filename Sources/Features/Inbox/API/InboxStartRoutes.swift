@@ -37,24 +37,22 @@ enum InboxStartRoutes {
             needs: .oneOf([.createInstance]),
             audit: RouteAudit.resource.readOnly,
             takes: FormRequest.shape,
-            gives: [
-                "processDefinitionId name tenantId": .text, "components": Shape.list(.variables).orNull,
-                "isValid": .boolean,
-                "inputs": Shape.variables.orNull,
-            ],
+            gives: EvaluatedStartForm.shape,
             note: "`inputs` are those of a bundle without a form, as its file declares them"
         ) { call in
             let process = try await StartableProcess(call)
             let values = try FormRequest.values(of: call)
             let resolved = try await process.form()?.resolve(values)
             let inputs = resolved == nil ? try await process.bundleInputs() : nil
-            return .json(
-                JSONValue(members: [
-                    "processDefinitionId": .string(process.id), "name": .string(process.name),
-                    "tenantId": .string(process.tenantID),
-                    "components": resolved.map { .array($0.components) } ?? .null,
-                    "isValid": .bool(resolved?.violations.isEmpty ?? true), "inputs": inputs ?? .null,
-                ])
+            return .message(
+                EvaluatedStartForm(
+                    processID: process.id,
+                    name: process.name,
+                    tenantID: process.tenantID,
+                    components: resolved?.components,
+                    isValid: resolved?.violations.isEmpty ?? true,
+                    inputs: inputs
+                )
             )
         },
         Route(
@@ -64,7 +62,7 @@ enum InboxStartRoutes {
             needs: .oneOf([.createInstance]),
             audit: .processInstance.action("CREATE"),
             takes: FormRequest.shape,
-            gives: ["processInstanceKey": .key],
+            gives: InstanceStartResult.shape,
             handler: start
         ),
         Route(
@@ -107,7 +105,7 @@ enum InboxStartRoutes {
             throw Call.unexpectedAnswer(Command.CreateInstance.name)
         }
         call.note?.set(created: instance.processInstanceKey, tenantID: instance.tenantID)
-        return .json(JSONValue(members: ["processInstanceKey": .string(instance.processInstanceKey.description)]))
+        return .message(InstanceStartResult(key: instance.processInstanceKey.description))
     }
 }
 

@@ -23,12 +23,7 @@ enum InboxTaskRoutes {
             needs: .login,
             audit: RouteAudit.userTask.readOnly,
             takes: FormRequest.shape,
-            gives: [
-                "components": Shape.list(.variables).orNull, "isValid": .boolean,
-                "variables": [["name": .text, "json": Shape.text.orNull]],
-                "approval readOnly": [.text], "expected": Shape.list(.text).orNull,
-                "shown": .variables, "allowed": ["claim update complete": .boolean],
-            ],
+            gives: EvaluatedTaskForm.shape,
             note: "Needs the permission to read the task. `variables` are those of a task without a form. "
                 + "Changing those in `readOnly` has no effect, and `expected` lists the only ones that have one. "
                 + "`approval` names the values that a bundle's approval takes beside its form. "
@@ -82,20 +77,24 @@ enum InboxTaskRoutes {
         try task.requireOpen()
         let answer = try await ExpectedAnswer(of: task.row, call)
         let (resolved, variables, shown) = try await task.contents(for: answer)
-        let readOnly = variables.compactMap { $0.objectValue?["name"]?.stringValue }.filter { !answer.hasEffect($0) }
+        let readOnly = variables.map(\.name).filter { !answer.hasEffect($0) }
         let approval = answer.isApproval ? answer.approvalFields(beside: try await call.form(ofTask: task.row)) : []
-        func list(_ names: [String]) -> JSONValue { .array(names.map { .string($0) }) }
-        let allowed = JSONValue(members: [
-            "claim": .bool(task.allows("CLAIM")), "update": .bool(task.allows("UPDATE")),
-            "complete": .bool(task.allows("COMPLETE") && !task.belongsToAnother && !task.row.excludes(call.access)),
-        ])
-        return .json(
-            JSONValue(members: [
-                "components": resolved.map { .array($0.components) } ?? .null,
-                "isValid": .bool(resolved?.violations.isEmpty ?? true), "variables": .array(variables),
-                "shown": shown.json, "allowed": allowed, "approval": list(approval), "readOnly": list(readOnly),
-                "expected": answer.names.map(list) ?? .null,
-            ])
+        let allowed = AllowedTaskActions(
+            claim: task.allows("CLAIM"),
+            update: task.allows("UPDATE"),
+            complete: task.allows("COMPLETE") && !task.belongsToAnother && !task.row.excludes(call.access)
+        )
+        return .message(
+            EvaluatedTaskForm(
+                components: resolved?.components,
+                isValid: resolved?.violations.isEmpty ?? true,
+                variables: variables,
+                shown: shown.json,
+                allowed: allowed,
+                approval: approval,
+                readOnly: readOnly,
+                expected: answer.names
+            )
         )
     }
 
@@ -215,7 +214,7 @@ private struct InboxTask {
 
     /// The form with the request's values, or else the variables to edit.
     func contents(for answer: ExpectedAnswer) async throws -> (
-        form: ResolvedForm?, variables: [JSONValue], shown: ShownValues
+        form: ResolvedForm?, variables: [EditedTaskVariable], shown: ShownValues
     ) {
         let values = try FormRequest.values(of: self.call)
         if let form = try await self.form() {
@@ -226,10 +225,9 @@ private struct InboxTask {
         var shown = JSONObject()
         let variables = members.sorted { $0.key < $1.key }.map { member in
             let bytes = member.value.serialized()
-            let json: JSONValue =
-                bytes.count > InboxTaskRoutes.editedBytes ? .null : .string(String(decoding: bytes, as: UTF8.self))
-            if !json.isNull { shown.set(member.key, json) }
-            return JSONValue(members: ["name": .string(member.key), "json": json])
+            let text = bytes.count > InboxTaskRoutes.editedBytes ? nil : String(decoding: bytes, as: UTF8.self)
+            if let text { shown.set(member.key, .string(text)) }
+            return EditedTaskVariable(name: member.key, text: text)
         }
         return (nil, variables, ShownValues(.object(shown)))
     }

@@ -4,7 +4,6 @@ import HTTPAPI
 import Identity
 import IdentityFeature
 import Inbox
-import JSON
 import MailTransport
 import ProcessEngine
 import ProcessesFeature
@@ -22,7 +21,7 @@ enum TaskMailRoutes {
             needs: .login,
             audit: .userTask,
             query: TaskNoteRoutes.personShape,
-            gives: ["newTasks overdueTasks isAddressFixed isAvailable": .boolean, "address": Shape.text.orNull],
+            gives: ShownTaskMail.shape,
             note: "`isAvailable` says whether the bundle `\(TaskMailRounds.bundleName)` is deployed. " + personNote,
             handler: read
         ),
@@ -32,7 +31,7 @@ enum TaskMailRoutes {
             "Choose which mails the caller gets about tasks",
             needs: .login,
             audit: .userTask.action("UPDATE"),
-            takes: ["newTasks? overdueTasks?": .boolean, "address? language?": .text],
+            takes: TaskMailRequest.shape,
             query: TaskNoteRoutes.personShape,
             note: "`address` is only for a caller whose account has none. " + personNote,
             handler: choose
@@ -45,27 +44,26 @@ enum TaskMailRoutes {
         let request = SearchRequest(view: view, filter: view.equals("person", .text(try call.person())), limit: 1)
         let wish = try await call.seeingAll.page(request).rows.first
         let own = try await accountAddress(call)
-        return .json(
-            JSONValue(members: [
-                "newTasks": .bool(wish?.integer("newTasks", of: view) == 1),
-                "overdueTasks": .bool(wish?.integer("overdueTasks", of: view) == 1),
-                "address": (own ?? wish?.text("address", of: view)).map { .string($0) } ?? .null,
-                "isAddressFixed": .bool(own != nil || !mayNameAddress(call)),
-                "isAvailable": .bool(try await isAvailable(call)),
-            ])
+        return .message(
+            ShownTaskMail(
+                wantsNew: wish?.integer("newTasks", of: view) == 1,
+                wantsOverdue: wish?.integer("overdueTasks", of: view) == 1,
+                address: own ?? wish?.text("address", of: view),
+                isAddressFixed: own != nil || !mayNameAddress(call),
+                isAvailable: try await isAvailable(call)
+            )
         )
     }
 
     @Sendable
     private static func choose(_ call: Call) async throws -> Response {
-        let body = try call.object()
+        let body = try call.message(TaskMailRequest.self)
         var wish = TaskMailWish(person: try call.person())
         guard !wish.person.isEmpty else { throw Problem.invalid("The query needs the 'person' who gets the mail") }
-        wish.wantsNew = try body.bool("newTasks") ?? false
-        wish.wantsOverdue = try body.bool("overdueTasks") ?? false
+        (wish.wantsNew, wish.wantsOverdue) = (body.wantsNew, body.wantsOverdue)
         if wish.wantsNew || wish.wantsOverdue {
-            wish.address = try await address(body.string("address"), call)
-            wish.language = try body.string("language") ?? "en"
+            wish.address = try await address(body.address, call)
+            wish.language = body.language
             guard wish.language.utf8.count <= 35 else { throw Problem.invalid("The 'language' must be a tag like de") }
             guard try await isAvailable(call) else {
                 throw Problem(

@@ -24,7 +24,7 @@ enum TaskNoteRoutes {
             needs: .login,
             audit: .userTask,
             query: personShape,
-            gives: ["values": Shape.variables.orNull, "version": .key],
+            gives: ShownTaskDraft.shape,
             note: "Needs the permission to read the task. " + personNote,
             handler: draft
         ),
@@ -36,7 +36,7 @@ enum TaskNoteRoutes {
             audit: RouteAudit.userTask.readOnly,
             takes: FormRequest.shape,
             query: personShape.and(["basedOn?": .key]),
-            answers: [.done, .json(["version": .key])],
+            answers: [.done, .json(SavedTaskDraft.shape)],
             note: "Without `values`, the draft is removed. With `basedOn`, it gives the new `version`, or 409 if the "
                 + "draft has another one. " + personNote,
             handler: save
@@ -47,7 +47,7 @@ enum TaskNoteRoutes {
             "Assign a task to somebody else, so that it can be taken back",
             needs: toUpdate,
             audit: .userTask.action("ASSIGN"),
-            takes: ["assignee": .name, "allowUnknown?": .boolean, "basedOn?": .text],
+            takes: TaskDelegationRequest.shape,
             query: personShape,
             note: "A name that has no account and no task is refused as `UNKNOWN_ASSIGNEE`, unless `allowUnknown`. "
                 + "With `basedOn`, 409 unless that is its assignee, or is empty and it has none. "
@@ -78,8 +78,8 @@ enum TaskNoteRoutes {
         ])
         let note = try await call.seeingAll.page(SearchRequest(view: view, filter: filter, limit: 1)).rows.first
         let text = note?.text("draft", of: view) ?? ""
-        let values = text.isEmpty ? .null : try JSONParser.parse(text)
-        return .json(JSONValue(members: ["values": values, "version": version(of: text)]))
+        let values = text.isEmpty ? JSONValue?.none : try JSONParser.parse(text)
+        return .message(ShownTaskDraft(values: values, version: version(of: text)))
     }
 
     @Sendable
@@ -93,17 +93,17 @@ enum TaskNoteRoutes {
         let basedOn = try call.queryText("basedOn").map { try Call.key($0, name: "basedOn").rawValue }
         let command = SaveTaskDraft(draft, of: try call.key("userTaskKey"), by: try call.person(), basedOn: basedOn)
         let done = try await call.perform(Command(command))
-        return basedOn == nil ? done : .json(JSONValue(members: ["version": version(of: draft)]))
+        return basedOn == nil ? done : .message(SavedTaskDraft(version: version(of: draft)))
     }
 
-    private static func version(of draft: String?) -> JSONValue { .string(String(SaveTaskDraft.version(of: draft))) }
+    private static func version(of draft: String?) -> Key { Key(SaveTaskDraft.version(of: draft)) }
 
     @Sendable
     private static func delegate(_ call: Call) async throws -> Response {
-        let (key, body) = (try call.key("userTaskKey"), try call.object())
-        let name = try body.requiredString("assignee")
+        let (key, body) = (try call.key("userTaskKey"), try call.message(TaskDelegationRequest.self))
+        let name = body.assignee
         let task = try await call.existingRow(.userTask, key)
-        if try body.bool("allowUnknown") != true, try await !isKnown(name, beside: task, call) {
+        if !body.allowsUnknown, try await !isKnown(name, beside: task, call) {
             let place = call.backend.gate?.hasTenants == true ? " in the task's tenant" : ""
             throw Problem(
                 status: 409,
@@ -111,7 +111,7 @@ enum TaskNoteRoutes {
                 detail: "Nobody named \(Problem.quoted(name)) is known\(place). Correct the name, or set 'allowUnknown'"
             )
         }
-        let holder = try await call.holder(try body.string("basedOn"), ofTask: key)
+        let holder = try await call.holder(body.basedOn, ofTask: key)
         return try await call.perform(Command(DelegateTask(key, from: try call.person(), to: name, heldBy: holder)))
     }
 

@@ -16,10 +16,7 @@ enum TaskSummaryRoute {
         needs: .login,
         audit: .userTask,
         query: TaskNoteRoutes.personShape,
-        gives: [
-            "instructions completedBy": Shape.text.orNull, "components": Shape.list(.variables).orNull,
-            "variables": Shape.list(["name json": .text]).orNull, "isTooLarge excludesCaller": .boolean,
-        ],
+        gives: ShownTaskSummary.shape,
         note: "Needs the permission to read the task. Only whoever has completed it through the inbox, or may read its "
             + "instance, gets the form's `components`, or the `variables` of a task without a form",
         handler: summary
@@ -35,19 +32,18 @@ enum TaskSummaryRoute {
         let instructions = await Task.detached { Self.documentation(of: elementID, in: model) }.value
         let result = try await TaskResult.visible(of: [task], call)[task.values[0]]
         let completer = result?.personName ?? task.text("completedBy", of: .userTask)
-        let variables = result?.variables?.members.map { member in
-            let json = String(decoding: member.value.serialized(), as: UTF8.self)
-            return JSONValue(members: ["name": .string(member.key), "json": .string(json)])
+        let variables = result?.variables?.members.map {
+            SubmittedTaskVariable(name: $0.key, text: String(decoding: $0.value.serialized(), as: UTF8.self))
         }
-        return .json(
-            JSONValue(members: [
-                "instructions": instructions.map { .string($0) } ?? .null,
-                "completedBy": completer.isEmpty ? .null : .string(completer),
-                "components": result?.components.map { .array($0) } ?? .null,
-                "variables": variables.map { .array($0) } ?? .null,
-                "isTooLarge": .bool(result != nil && result?.components == nil && variables == nil),
-                "excludesCaller": .bool(task.excludes(call.access)),
-            ])
+        return .message(
+            ShownTaskSummary(
+                instructions: instructions,
+                completedBy: completer.isEmpty ? nil : completer,
+                components: result?.components,
+                variables: variables,
+                isTooLarge: result != nil && result?.components == nil && variables == nil,
+                excludesCaller: task.excludes(call.access)
+            )
         )
     }
 
