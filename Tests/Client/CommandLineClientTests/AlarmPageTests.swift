@@ -7,7 +7,7 @@ import Testing
 @Suite struct AlarmPageTests {
     private func list(state: String, summary: String = "It is down.") throws -> AlarmList {
         let alarm = #"{"id":"a:b","severity":"critical","state":"\#(state)","summary":"\#(summary)"}"#
-        return AlarmList(document: try JSONParser.parse(#"{"items":[\#(alarm)]}"#))
+        return AlarmList(document: try JSONParser.parse(#"{"items":[\#(alarm)],"channels":["pager"]}"#))
     }
 
     @Test func `long texts are wrapped, and cannot steer the terminal`() throws {

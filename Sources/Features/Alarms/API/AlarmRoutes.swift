@@ -7,13 +7,6 @@ import StateMachine
 
 /// Alarms, their history and silences. They are read from the local node, which needs no quorum.
 enum AlarmRoutes {
-    private static let silenceShape: Shape = ["match comment": .text, "startsAt endsAt": .date]
-    private static let alarmShape: Shape = [
-        "id kind source severity state summary nextStep runbook": .text, "present noQuorum drill": .boolean,
-        "count": .integer, "inhibitedBy": .text.orNull, "firstSeen lastSeen acknowledgedAt clearedAt": .date.orNull,
-        "notified": [.text],
-    ]
-
     static let routes: [Route] = [
         Route(
             .GET,
@@ -21,7 +14,7 @@ enum AlarmRoutes {
             "List alarms and silences",
             needs: .monitoring,
             query: ["all?": .boolean],
-            gives: ["items": [alarmShape], "silences": [silenceShape], "channels": [.text], "noQuorum": .boolean],
+            gives: AlarmsAndSilences.shape,
             note: "`all` includes cleared alarms",
             handler: list
         ),
@@ -39,7 +32,7 @@ enum AlarmRoutes {
             "/thalweg/v1/alarms/history",
             "List what has happened to alarms",
             needs: .cluster(.readSystem),
-            gives: ["items": [["sequence": .integer, "time": .date, "event subject text": .text]]],
+            gives: ItemList<AlarmHistoryLine>.shape,
             handler: history
         ),
         Route(
@@ -47,7 +40,7 @@ enum AlarmRoutes {
             "/thalweg/v1/alarms/acknowledge",
             "Acknowledge an alarm",
             needs: .cluster(.updateSystem),
-            takes: ["id": .name, "comment?": .text],
+            takes: AlarmAcknowledgement.shape,
             handler: acknowledge
         ),
         Route(
@@ -55,8 +48,8 @@ enum AlarmRoutes {
             "/thalweg/v1/alarms/silence",
             "Silence the alarms that match a pattern",
             needs: .cluster(.updateSystem),
-            takes: ["match": .name, "startsAt?": .date, "seconds": .integer(in: 1...31_536_000), "comment?": .text],
-            gives: silenceShape,
+            takes: SilenceRequest.shape,
+            gives: ListedSilence.shape,
             handler: silence
         ),
         Route(
@@ -64,7 +57,7 @@ enum AlarmRoutes {
             "/thalweg/v1/alarms/unsilence",
             "End a silence",
             needs: .cluster(.updateSystem),
-            takes: ["match": .name],
+            takes: UnsilenceRequest.shape,
             handler: unsilence
         ),
         Route(
@@ -72,12 +65,11 @@ enum AlarmRoutes {
             "/thalweg/v1/alarms/test",
             "Send a test message through a channel",
             needs: .cluster(.updateSystem),
-            takes: ["channel": .name],
+            takes: ChannelTestRequest.shape,
             handler: test
         ),
     ]
 
-    private static let longestSilenceSeconds: Int64 = 365 * 86_400
     private static let streamInterval = Duration.milliseconds(250)
     /// After this many polls without a change, a comment keeps proxies from closing the stream.
     private static let quietLooks = 60
@@ -97,32 +89,31 @@ enum AlarmRoutes {
             kinds = board.kinds
         }
 
-        var document: JSONValue {
-            JSONValue(members: [
-                "items": .array(alarms.map { $0.document(runbook: runbook, kinds: kinds, time: AlarmRoutes.text) }),
-                "silences": .array(silences.map(AlarmRoutes.document)),
-                "channels": .array(channels.map { .string($0) }), "noQuorum": .bool(isWithoutQuorum),
-            ])
+        var message: AlarmsAndSilences {
+            AlarmsAndSilences(
+                items: alarms.map { ListedAlarm($0, runbook: runbook, kinds: kinds, time: AlarmRoutes.text) },
+                silences: silences.map(AlarmRoutes.listed),
+                channels: channels,
+                isWithoutQuorum: isWithoutQuorum
+            )
         }
     }
 
     private static func text(_ time: GroupTime) -> String { DateTime.text(time.rawValue) }
 
-    private static func document(_ silence: SilenceRecord) -> JSONValue {
-        JSONValue(members: [
-            "match": .string(silence.pattern), "startsAt": .string(text(silence.startsAt)),
-            "endsAt": .string(text(silence.endsAt)), "comment": .string(silence.comment),
-        ])
-    }
-
-    private static func response(_ value: JSONValue) -> Response {
-        .bytes(value.serialized(), contentType: "application/json")
+    private static func listed(_ silence: SilenceRecord) -> ListedSilence {
+        ListedSilence(
+            match: silence.pattern,
+            startsAt: text(silence.startsAt),
+            endsAt: text(silence.endsAt),
+            comment: silence.comment
+        )
     }
 
     @Sendable
     private static func list(_ call: Call) async throws -> Response {
         try call.checkQuery(["all"])
-        return response(Listing(try call.health().board, withCleared: try call.flag("all", default: false)).document)
+        return .message(Listing(try call.health().board, withCleared: try call.flag("all", default: false)).message)
     }
 
     /// Server-sent events. Each has the whole list, so a client that reconnects has nothing to catch up on.
@@ -138,7 +129,9 @@ enum AlarmRoutes {
                 quiet = listing == last ? quiet + 1 : 0
                 last = listing
                 if quiet == 0 {
-                    write("event: alarms\ndata: \(String(decoding: listing.document.serialized(), as: UTF8.self))\n\n")
+                    write(
+                        "event: alarms\ndata: \(String(decoding: listing.message.json.serialized(), as: UTF8.self))\n\n"
+                    )
                 } else if quiet.isMultiple(of: quietLooks) {
                     write(":\n\n")
                 }
@@ -150,26 +143,29 @@ enum AlarmRoutes {
     @Sendable
     private static func history(_ call: Call) async throws -> Response {
         let items = try call.health().board.registry.history.map { line in
-            JSONValue(members: [
-                "sequence": .int(line.key.rawValue), "time": .string(text(line.time)), "event": .string(line.event),
-                "subject": .string(line.subject), "text": .string(line.text),
-            ])
+            AlarmHistoryLine(
+                sequence: line.key.rawValue,
+                time: text(line.time),
+                event: line.event,
+                subject: line.subject,
+                text: line.text
+            )
         }
-        return response(JSONValue(members: ["items": .array(items)]))
+        return .message(ItemList(items))
     }
 
     @Sendable
     private static func acknowledge(_ call: Call) async throws -> Response {
-        let body = try call.object()
-        try await make(.acknowledge(alarm: body.requiredString("id"), comment: body.string("comment") ?? ""), call)
+        let body = try call.message(AlarmAcknowledgement.self)
+        try await make(.acknowledge(alarm: body.id, comment: body.comment), call)
         return .done()
     }
 
     @Sendable
     private static func silence(_ call: Call) async throws -> Response {
-        let body = try call.object()
+        let body = try call.message(SilenceRequest.self)
         var start = try call.health().board.now
-        if let given = try body.string("startsAt") {
+        if let given = body.startsAt {
             guard let time = DateTime.milliseconds(given) else {
                 throw Problem.invalid(
                     "The start must be a time like 2027-01-31T22:00:00Z, not \(Problem.quoted(given))"
@@ -177,12 +173,11 @@ enum AlarmRoutes {
             }
             start = GroupTime(time)
         }
-        let seconds = try body.requiredInteger("seconds", in: 1...longestSilenceSeconds)
         let silence = SilenceRecord(
-            pattern: try body.requiredString("match"),
+            pattern: body.match,
             startsAt: start,
-            endsAt: start.later(by: seconds * 1_000),
-            comment: try body.string("comment") ?? ""
+            endsAt: start.later(by: body.seconds * 1_000),
+            comment: body.comment
         )
         // A listed alarm proves its pattern, also one that a process or a later release has named.
         let board = try call.health().board
@@ -192,18 +187,18 @@ enum AlarmRoutes {
             throw Problem.invalid(objection)
         }
         try await make(.silence(silence), call)
-        return response(document(silence))
+        return .message(listed(silence))
     }
 
     @Sendable
     private static func unsilence(_ call: Call) async throws -> Response {
-        try await make(.unsilence(pattern: call.object().requiredString("match")), call)
+        try await make(.unsilence(pattern: call.message(UnsilenceRequest.self).match), call)
         return .done()
     }
 
     @Sendable
     private static func test(_ call: Call) async throws -> Response {
-        let channel = try call.object().requiredString("channel")
+        let channel = try call.message(ChannelTestRequest.self).channel
         call.note?.set(entity: channel)
         try check(Call.answer(await call.health().test(channel: channel)))
         return .done()

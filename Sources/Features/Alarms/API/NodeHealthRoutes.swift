@@ -2,24 +2,17 @@ import Alarms
 import Basics
 import Gateway
 import HTTPAPI
-import JSON
 import StateMachine
 
 /// The members, as the failure detector of this node sees them.
 enum NodeHealthRoutes {
-    private static let nodeShape: Shape = [
-        "nodeId": .integer, "site version": .text.orNull, "role state": .text,
-        "sees": [["nodeId": .integer, "state": .text, "roundTripMicroseconds": .integer.orNull]],
-        "groups": [["group term commitIndex appliedIndex behind commands": .integer, "leader": .boolean]],
-    ]
-
     static let routes: [Route] = [
         Route(
             .GET,
             "/thalweg/v1/nodes",
             "List all nodes as this one sees them",
             needs: .monitoring,
-            gives: ["seenBy": .integer, "quorum": .boolean, "items": [nodeShape]],
+            gives: WatchedNodes.shape,
             note: "As of each member's last heartbeat",
             handler: list
         )
@@ -30,35 +23,38 @@ enum NodeHealthRoutes {
     private static func list(_ call: Call) async throws -> Response {
         let picture = try call.health().picture
         let (leaders, commits) = (picture.leaders, picture.commitIndexes)
-        return .object { writer in
-            writer.member("seenBy", picture.observer.rawValue)
-            writer.member("quorum", picture.hasQuorum == true)
-            writer.objects("items", picture.nodes) { writer, entry in
-                writer.member("nodeId", entry.node.rawValue)
-                writer.optionalMember("site", entry.member.site)
-                writer.member("role", entry.member.isVoter ? "voter" : "learner")
-                writer.member("state", "\(entry.liveness)")
-                writer.optionalMember("version", entry.heartbeat?.version)
-                write(entry.heartbeat?.peers ?? [], to: &writer)
-                writer.objects("groups", entry.heartbeat?.replicas ?? []) { writer, replica in
-                    writer.member("group", replica.group.rawValue)
-                    writer.member("leader", leaders[replica.group] == entry.node)
-                    writer.member("term", replica.term.rawValue)
-                    writer.member("commitIndex", replica.commitIndex.rawValue)
-                    writer.member("appliedIndex", replica.appliedIndex.rawValue)
-                    let newest = max(commits[replica.group] ?? .zero, replica.appliedIndex)
-                    writer.member("behind", newest.rawValue - replica.appliedIndex.rawValue)
-                    writer.member("commands", replica.commands)
-                }
+        let items = picture.nodes.map { entry in
+            let peers = (entry.heartbeat?.peers ?? []).map {
+                WatchedPeer(
+                    nodeID: $0.node.rawValue,
+                    state: "\($0.liveness)",
+                    roundTripMicroseconds: $0.roundTripMicroseconds
+                )
             }
+            let replicas = (entry.heartbeat?.replicas ?? []).map { replica in
+                let newest = max(commits[replica.group] ?? .zero, replica.appliedIndex)
+                return WatchedReplica(
+                    group: replica.group.rawValue,
+                    isLeader: leaders[replica.group] == entry.node,
+                    term: replica.term.rawValue,
+                    commitIndex: replica.commitIndex.rawValue,
+                    appliedIndex: replica.appliedIndex.rawValue,
+                    behind: newest.rawValue - replica.appliedIndex.rawValue,
+                    commands: replica.commands
+                )
+            }
+            return WatchedNode(
+                nodeID: entry.node.rawValue,
+                site: entry.member.site,
+                role: entry.member.isVoter ? "voter" : "learner",
+                state: "\(entry.liveness)",
+                version: entry.heartbeat?.version,
+                sees: peers,
+                groups: replicas
+            )
         }
-    }
-
-    private static func write(_ peers: [PeerReport], to writer: inout JSONWriter) {
-        writer.objects("sees", peers) { writer, peer in
-            writer.member("nodeId", peer.node.rawValue)
-            writer.member("state", "\(peer.liveness)")
-            writer.member("roundTripMicroseconds", peer.roundTripMicroseconds.map(JSONValue.int) ?? .null)
-        }
+        return .message(
+            WatchedNodes(seenBy: picture.observer.rawValue, hasQuorum: picture.hasQuorum == true, items: items)
+        )
     }
 }

@@ -65,7 +65,7 @@ struct NoticeText {
     /// CloudEvents 1.0, structured mode.
     var cloudEvent: String {
         let type = single.map { $0.record.isOpen ? "raised" : "cleared" } ?? "summary"
-        let alarms = notice.listed.map { $0.document(runbook: runbook, kinds: kinds, time: Self.text) }
+        let alarms = notice.listed.map { JSONValue(ListedAlarm($0, runbook: runbook, kinds: kinds, time: Self.text)) }
         let data = JSONValue(members: [
             "title": .string(subject), "text": .string(lines.joined(separator: "\n")),
             "sender": .string("node-\(node)"),

@@ -4,10 +4,20 @@ import JSON
 /// What `alarms` prints. Texts are wrapped, never cut: their ends say what to do.
 struct AlarmList: Sendable {
     let document: JSONValue
+    private let listed: AlarmsAndSilences
 
-    var items: [JSONValue] { document.member("items")?.arrayValue ?? [] }
+    init(document: JSONValue) {
+        self.document = document
+        listed = document.read(as: AlarmsAndSilences.self)
+    }
 
-    var isWithoutQuorum: Bool { document.member("noQuorum")?.boolValue == true }
+    var items: [ListedAlarm] { listed.items }
+    var isWithoutQuorum: Bool { listed.isWithoutQuorum }
+
+    /// The alarms that pass a test, as the server has written them.
+    func documents(where isIncluded: (ListedAlarm) -> Bool) -> [JSONValue] {
+        (document.member("items")?.arrayValue ?? []).filter { isIncluded($0.read(as: ListedAlarm.self)) }
+    }
 
     /// In place of an empty list.
     var absence: String {
@@ -24,12 +34,12 @@ struct AlarmList: Sendable {
             items.isEmpty
             ? [absence] : Array(items.map { Self.block($0, width, style) }.joined(separator: [""]))
         var table = Table([.key("SILENCED"), .time("FROM"), .time("UNTIL"), .message("COMMENT")])
-        for silence in document.member("silences")?.arrayValue ?? [] {
-            let times = ["startsAt", "endsAt"].map { TerminalText.timestamp(silence.text($0)) }
-            table.append([silence.text("match")] + times + [silence.text("comment")])
+        for silence in listed.silences {
+            let times = [silence.startsAt, silence.endsAt].map { TerminalText.timestamp($0) }
+            table.append([silence.match] + times + [silence.comment])
         }
         if !table.rows.isEmpty { lines += [""] + table.lines(fitting: width) }
-        if document.member("channels")?.arrayValue == [] {
+        if listed.channels.isEmpty {
             lines += [
                 "", "This node has no channels, so no notifications are sent.",
                 "Set them with 'thalweg settings set alarms FILE'.",
@@ -40,34 +50,33 @@ struct AlarmList: Sendable {
 
     /// The alarms whose state differs from an earlier list; without one, the open alarms.
     func changes(since earlier: AlarmList?) -> [JSONValue] {
-        guard let earlier else { return items.filter { $0.text("state") != "cleared" } }
-        func mark(_ alarm: JSONValue) -> String { Self.headline(alarm, style: .plain) + alarm.text("firstSeen") }
+        guard let earlier else { return documents { !$0.isCleared } }
+        func mark(_ alarm: ListedAlarm) -> String { Self.headline(alarm, style: .plain) + (alarm.firstSeen ?? "") }
         let known = Set(earlier.items.map(mark))
-        return items.filter { !known.contains(mark($0)) }
+        return documents { !known.contains(mark($0)) }
     }
 
     /// Such as `CRITICAL  node-down:node-3  raised, 3 times`.
-    static func headline(_ alarm: JSONValue, style: TextStyle) -> String {
-        let isCleared = alarm.text("state") == "cleared"
-        var remarks =
-            isCleared ? [] : [alarm.member("inhibitedBy")?.stringValue.map { "part of \($0)" } ?? alarm.text("state")]
-        if !isCleared, alarm.member("present")?.boolValue == false { remarks.append("recovering") }
-        if alarm.member("count")?.integerValue ?? 0 > 1 { remarks.append("\(alarm.digits("count")) times") }
-        let severity = TerminalText.sanitized(alarm.text("severity")).uppercased()
+    static func headline(_ alarm: ListedAlarm, style: TextStyle) -> String {
+        let isCleared = alarm.isCleared
+        var remarks = isCleared ? [] : [alarm.inhibitedBy.map { "part of \($0)" } ?? alarm.state]
+        if !isCleared, !alarm.isPresent { remarks.append("recovering") }
+        if alarm.count > 1 { remarks.append("\(alarm.count) times") }
+        let severity = TerminalText.sanitized(alarm.severity).uppercased()
         let word = TerminalText.padded(isCleared ? "CLEARED" : severity, to: 8)
         let label = isCleared ? style.good(word) : word == "CRITICAL" ? style.bad(word) : style.warning(word)
-        let rest = [alarm.text("id"), remarks.joined(separator: ", ")].filter { !$0.isEmpty }
+        let rest = [alarm.id, remarks.joined(separator: ", ")].filter { !$0.isEmpty }
         return "\(label)  \(TerminalText.sanitized(rest.joined(separator: "  ")))"
     }
 
-    static func block(_ alarm: JSONValue, _ width: Int?, _ style: TextStyle) -> [String] {
-        let first = TerminalText.timestamp(alarm.text("firstSeen"))
-        let last = TerminalText.timestamp(alarm.text("lastSeen"))
+    static func block(_ alarm: ListedAlarm, _ width: Int?, _ style: TextStyle) -> [String] {
+        let first = TerminalText.timestamp(alarm.firstSeen ?? "")
+        let last = TerminalText.timestamp(alarm.lastSeen ?? "")
         let details =
-            alarm.text("state") == "cleared"
+            alarm.isCleared
             ? ["From \(first) to \(last)."]
-            : ["Next step: \(alarm.text("nextStep"))", "Since \(first). See \(alarm.text("runbook"))"]
-        let texts = [alarm.text("summary")] + details
+            : ["Next step: \(alarm.nextStep)", "Since \(first). See \(alarm.runbook)"]
+        let texts = [alarm.summary] + details
         return [headline(alarm, style: style)] + texts.flatMap { TerminalText.indented($0, width) }
     }
 }

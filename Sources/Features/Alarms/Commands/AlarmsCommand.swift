@@ -18,8 +18,8 @@ struct AlarmsCommand: AsyncParsableCommand, Noun {
     )
 
     static let lookup = ItemLookup("alarm", example: "node-down:node-3") { id, session in
-        AlarmList(document: try await session.connection.send(.alarms(withCleared: true))).items
-            .first { $0.text("id") == id }
+        AlarmList(document: try await session.connection.send(.alarms(withCleared: true)))
+            .documents { $0.id == id }.first
     }
 
     struct List: AsyncParsableCommand {
@@ -59,7 +59,7 @@ struct AlarmsCommand: AsyncParsableCommand, Noun {
                 try session.show(list.document) {
                     list.lines(width: session.terminal.width, style: session.terminal.style)
                 }
-                if strict, list.isWithoutQuorum || list.items.contains(where: { $0.text("state") == "raised" }) {
+                if strict, list.isWithoutQuorum || list.items.contains(where: { $0.state == "raised" }) {
                     throw ClientFailure.refused("")
                 }
             }
@@ -76,7 +76,11 @@ struct AlarmsCommand: AsyncParsableCommand, Noun {
                     }
                     for alarm in list.changes(since: last) {
                         try session.show(alarm) {
-                            AlarmList.block(alarm, session.terminal.width, session.terminal.style)
+                            AlarmList.block(
+                                alarm.read(as: ListedAlarm.self),
+                                session.terminal.width,
+                                session.terminal.style
+                            )
                         }
                     }
                     (last, isLost) = (list, false)
@@ -103,10 +107,8 @@ struct AlarmsCommand: AsyncParsableCommand, Noun {
             try await common.perform(watch) { session in
                 let answer = try await session.connection.send(.alarmHistory)
                 var table = Table([.time("TIME"), .key("EVENT"), .key("ALARM"), .message("TEXT")])
-                for line in answer.member("items")?.arrayValue ?? [] {
-                    table.append(
-                        [TerminalText.timestamp(line.text("time"))] + ["event", "subject", "text"].map(line.text)
-                    )
+                for line in answer.items(as: AlarmHistoryLine.self) {
+                    table.append([TerminalText.timestamp(line.time), line.event, line.subject, line.text])
                 }
                 try session.show(answer) {
                     table.rows.isEmpty ? ["No alarms so far."] : table.lines(fitting: session.terminal.width)
@@ -132,9 +134,7 @@ struct AlarmsCommand: AsyncParsableCommand, Noun {
         @OptionGroup var common: CommonOptions
 
         func run() async throws {
-            var fields = JSONFields()
-            fields["id"] = .string(id)
-            fields["comment"] = .string(comment)
+            let fields = JSONFields(AlarmAcknowledgement(id: id, comment: comment))
             try await post("acknowledge", fields, "alarm \(id)", common) { _ in "Acknowledged \(id)." }
         }
     }
@@ -165,13 +165,11 @@ struct AlarmsCommand: AsyncParsableCommand, Noun {
         @OptionGroup var common: CommonOptions
 
         func run() async throws {
-            var fields = JSONFields()
-            fields["match"] = .string(match)
-            fields["seconds"] = .int((duration.milliseconds + 999) / 1_000)
-            fields["startsAt"] = from.map { .string($0) }
-            fields["comment"] = .string(comment)
+            let seconds = (duration.milliseconds + 999) / 1_000
+            let fields = JSONFields(SilenceRequest(match: match, seconds: seconds, startsAt: from, comment: comment))
             try await post("silence", fields, "the silence", common) { answer in
-                let times = ["startsAt", "endsAt"].map { TerminalText.timestamp(answer.text($0)) }
+                let silence = answer.read(as: ListedSilence.self)
+                let times = [silence.startsAt, silence.endsAt].map { TerminalText.timestamp($0) }
                 return "Silenced \(match) from \(times[0]) until \(times[1])."
             }
         }
@@ -190,8 +188,7 @@ struct AlarmsCommand: AsyncParsableCommand, Noun {
         @OptionGroup var common: CommonOptions
 
         func run() async throws {
-            var fields = JSONFields()
-            fields["match"] = .string(match)
+            let fields = JSONFields(UnsilenceRequest(match: match))
             try await post("unsilence", fields, "the silence", common) { _ in "\(match) is no longer silenced." }
         }
     }
@@ -215,8 +212,7 @@ struct AlarmsCommand: AsyncParsableCommand, Noun {
         @OptionGroup var common: CommonOptions
 
         func run() async throws {
-            var fields = JSONFields()
-            fields["channel"] = .string(channel)
+            let fields = JSONFields(ChannelTestRequest(channel: channel))
             try await post("test", fields, "the channel \(channel)", common) { _ in
                 "\(channel) accepted the notification."
             }

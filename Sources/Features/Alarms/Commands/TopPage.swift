@@ -8,20 +8,21 @@ struct TopPage: Sendable {
     let nodes: JSONValue
     let alarms: AlarmList
     let time: ContinuousClock.Instant
+    private let watched: WatchedNodes
 
-    private var members: [JSONValue] { nodes.member("items")?.arrayValue ?? [] }
-
-    private var replicas: [(node: String, group: Int, facts: JSONValue)] {
-        members.flatMap { member in
-            Self.groups(of: member).map { (member.digits("nodeId"), $0.member("group")?.integerValue ?? 0, $0) }
-        }
+    init(nodes: JSONValue, alarms: AlarmList, time: ContinuousClock.Instant) {
+        (self.nodes, self.alarms, self.time) = (nodes, alarms, time)
+        watched = nodes.read(as: WatchedNodes.self)
     }
 
-    private static func groups(of member: JSONValue) -> [JSONValue] { member.member("groups")?.arrayValue ?? [] }
-    private static func leads(_ replica: JSONValue) -> Bool { replica.member("leader")?.boolValue == true }
+    private var members: [WatchedNode] { watched.items }
 
-    private static func lag(_ replicas: [JSONValue]) -> String {
-        replicas.compactMap { $0.member("behind")?.integerValue }.max().map(TerminalText.grouped) ?? "-"
+    private var replicas: [(node: String, group: Int, facts: WatchedReplica)] {
+        members.flatMap { member in member.groups.map { ("\(member.nodeID)", Int($0.group), $0) } }
+    }
+
+    private static func lag(_ replicas: [WatchedReplica]) -> String {
+        replicas.map { Int(clamping: $0.behind) }.max().map(TerminalText.grouped) ?? "-"
     }
 
     /// Commands a second by group. A node that has restarted, or was not heard both times, adds nothing.
@@ -30,9 +31,8 @@ struct TopPage: Sendable {
         let before = earlier.replicas
         var counts: [Int: Double] = [:]
         for (node, group, facts) in replicas {
-            let old = before.first { $0.node == node && $0.group == group }?.facts.member("commands")?.integerValue
-            guard let old, let new = facts.member("commands")?.integerValue else { continue }
-            counts[group, default: 0] += max(0, Double(new) - Double(old))
+            guard let old = before.first(where: { $0.node == node && $0.group == group })?.facts else { continue }
+            counts[group, default: 0] += max(0, Double(facts.commands) - Double(old.commands))
         }
         return counts.mapValues { Int(min($0 / seconds, 1e12).rounded()) }
     }
@@ -44,12 +44,12 @@ struct TopPage: Sendable {
     }
 
     func lines(rates: [Int: Int], width: Int?, style: TextStyle) -> [String] {
-        let running = members.count { $0.text("state") == "up" }
-        let quorum = nodes.member("quorum")?.boolValue == true ? style.good("quorum") : style.bad("NO QUORUM")
+        let running = members.count { $0.state == "up" }
+        let quorum = watched.hasQuorum ? style.good("quorum") : style.bad("NO QUORUM")
         let rate = rates.isEmpty ? "" : ", \(TerminalText.grouped(rates.values.reduce(0, +))) commands/s"
-        let title = "Seen by node \(nodes.digits("seenBy")): \(running) of \(members.count) nodes up, \(quorum)\(rate)"
+        let title = "Seen by node \(watched.seenBy): \(running) of \(members.count) nodes up, \(quorum)\(rate)"
         var open = alarms.items.prefix(Self.alarmLimit).flatMap {
-            [AlarmList.headline($0, style: style)] + TerminalText.indented($0.text("summary"), width)
+            [AlarmList.headline($0, style: style)] + TerminalText.indented($0.summary, width)
         }
         let rest = alarms.items.count - Self.alarmLimit
         if rest > 0 { open.append("And \(rest) more: see 'thalweg alarms'.") }
@@ -63,15 +63,14 @@ struct TopPage: Sendable {
             .text("ROUND TRIPS (ms)"),
         ])
         for member in members {
-            let groups = Self.groups(of: member)
-            let led = groups.filter(Self.leads).map { $0.digits("group") }.joined(separator: ",")
-            let trips = (member.member("sees")?.arrayValue ?? []).map { peer in
-                let time = peer.member("roundTripMicroseconds")?.integerValue.map { "\(Double($0 / 100) / 10)" }
-                return "\(peer.digits("nodeId")):\(time ?? "-")"
+            let led = member.groups.filter(\.isLeader).map { "\($0.group)" }.joined(separator: ",")
+            let trips = member.sees.map { peer in
+                let time = peer.roundTripMicroseconds.map { "\(Double($0 / 100) / 10)" }
+                return "\(peer.nodeID):\(time ?? "-")"
             }
             table.append([
-                member.digits("nodeId"), member.member("site")?.stringValue ?? "-", member.text("role"),
-                member.text("state"), led.isEmpty ? "-" : led, Self.lag(groups), trips.joined(separator: " "),
+                "\(member.nodeID)", member.site ?? "-", member.role, member.state, led.isEmpty ? "-" : led,
+                Self.lag(member.groups), trips.joined(separator: " "),
             ])
         }
         return table
@@ -80,10 +79,10 @@ struct TopPage: Sendable {
     private func groupTable(_ rates: [Int: Int]) -> Table {
         var table = Table(["GROUP", "LEADER", "TERM", "COMMITTED", "BEHIND", "COMMANDS/S"].map { .number($0) })
         for (group, copies) in Dictionary(grouping: replicas, by: { $0.group }).sorted(by: { $0.key < $1.key }) {
-            let leader = copies.first { Self.leads($0.facts) }
+            let leader = copies.first { $0.facts.isLeader }
             let facts = (leader ?? copies[0]).facts
             table.append([
-                "\(group)", leader?.node ?? "none", facts.digits("term"), facts.digits("commitIndex"),
+                "\(group)", leader?.node ?? "none", "\(facts.term)", "\(facts.commitIndex)",
                 Self.lag(copies.map { $0.facts }), rates[group].map(TerminalText.grouped) ?? "-",
             ])
         }

@@ -1,5 +1,4 @@
 package import Basics
-package import JSON
 import StateMachine
 
 /// An alarm as shown to users and other systems.
@@ -13,24 +12,6 @@ package struct AlarmView: Hashable, Sendable {
     }
 
     package var finding: Finding { record.finding }
-
-    /// - Parameters:
-    ///   - runbook: where the runbook is.
-    ///   - text: writes a time as RFC 3339 does.
-    package func document(runbook: String, kinds: AlarmKinds, time text: (GroupTime) -> String) -> JSONValue {
-        func time(_ time: GroupTime?) -> JSONValue { time.map { .string(text($0)) } ?? .null }
-        let inhibitor: JSONValue = finding.inhibitedBy.map { .string($0) } ?? .null
-        return JSONValue(members: [
-            "id": .string(record.name), "kind": .string(finding.kind), "source": .string(finding.source),
-            "severity": .string(finding.severity.name), "state": .string(state.rawValue),
-            "summary": .string(finding.summary), "nextStep": .string(kinds.nextStep(for: finding)),
-            "runbook": .string("\(runbook)#\(finding.kind)"), "present": .bool(record.isPresent),
-            "count": .int(record.count), "noQuorum": .bool(record.isWithoutQuorum), "inhibitedBy": inhibitor,
-            "firstSeen": time(record.firstSeenAt), "lastSeen": time(record.lastSeenAt),
-            "acknowledgedAt": time(record.acknowledgedAt), "clearedAt": time(record.clearedAt),
-            "notified": .array(record.deliveries.map { .string($0.channel) }), "drill": .bool(finding.isDrill),
-        ])
-    }
 }
 
 /// One message for one channel.
