@@ -80,4 +80,11 @@ import Testing
         #expect(newer.read(as: Order.self) == Order(key: Key(7), lines: [Line()]))
         #expect(JSONValue(Self.full).read(as: Order.self) == Self.full)
     }
+
+    @Test func `a counted list has the number of all items`() {
+        func text(_ list: CountedList<Line>) -> String { String(decoding: list.json.serialized(), as: UTF8.self) }
+
+        #expect(text(CountedList([Line()])) == #"{"items":[{"count":1}],"page":{"totalItems":1}}"#)
+        #expect(text(CountedList([], total: 7)) == #"{"items":[],"page":{"totalItems":7}}"#)
+    }
 }
