@@ -10,7 +10,7 @@ from test_help import pages
 
 PAGE = ROOT / "docs/reference/commands.md"
 # An option that this many commands share is described once.
-SHARED_FROM = 5
+SHARED_FROM = 3
 INTRODUCTION = """# Command line
 
 This page is generated from the program. `thalweg help COMMAND` adds details and examples. The options of `thalweg serve` are in
