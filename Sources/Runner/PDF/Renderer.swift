@@ -35,6 +35,7 @@ final class Renderer: Sendable {
     private static let reuseLimit = 256 << 20
     private static let messageLimit = 1 << 20
 
+    private let temporary: RunnerFolder
     private let folder: String
     private let channel: Descriptor
     private let process: ChildProcess
@@ -50,10 +51,11 @@ final class Renderer: Sendable {
         socketpair(AF_UNIX, Int32(SOCK_STREAM.rawValue | SOCK_CLOEXEC.rawValue), 0, &ends)
         let own = try Descriptor(ends[0], "open", "a socket")
         defer { close(ends[1]) }
-        var made: String?
+        var made: RunnerFolder?
         do {
-            let folder = try Files.absolute(Files.makeTemporaryFolder())
-            made = folder
+            let temporary = try RunnerFolder()
+            made = temporary
+            let folder = try Files.absolute(temporary.home)
             try Files.makeFolder(folder + "/work")
             try Files.write(Array(String(cString: pdfRendererScript()).utf8), to: folder + "/renderer.py")
             // The runner's environment may hold credentials. A fixed date and seed make equal input give equal bytes.
@@ -66,16 +68,16 @@ final class Renderer: Sendable {
                 output: .descriptor(ends[1]),
                 errors: folder + "/errors"
             )
-            (self.folder, channel) = (folder, own)
+            (self.temporary, self.folder, channel) = (temporary, folder, own)
         } catch {
-            if let made { Files.removeTree(made) }
+            made?.remove()
             throw JobFailure("NOT_STARTED", "The PDF renderer cannot be started: \(error)")
         }
     }
 
     deinit {
         process.kill()
-        Files.removeTree(folder)
+        temporary.remove()
     }
 
     var isReusable: Bool { state.withLock { $0.isReusable } && process.isRunning && residentBytes <= Self.reuseLimit }

@@ -27,7 +27,7 @@ package final class RunningPlugin: Sendable {
         // The process may die at any time.
         signal(SIGPIPE, SIG_IGN)
         try Sandbox.check(package.manifest, against: allowances.ofAnyTenant)
-        let folder = try PluginWorkspace()
+        let folder = try RunnerFolder()
         defer { folder.remove() }
         let plugin = try await start(package, in: folder)
         let result: Result<Value, any Error>
@@ -42,15 +42,16 @@ package final class RunningPlugin: Sendable {
         return try result.get()
     }
 
-    private static func start(_ package: consuming PluginPackage, in folder: PluginWorkspace) async throws
+    private static func start(_ package: consuming PluginPackage, in folder: RunnerFolder) async throws
         -> RunningPlugin
     {
         try await onOwnThread { [package = consume package] in try RunningPlugin(package, in: folder) }
     }
 
-    private init(_ package: PluginPackage, in folder: PluginWorkspace) throws {
-        let (files, home) = (folder.files, folder.home)
-        folder.removeAbandonedOnes()
+    private init(_ package: PluginPackage, in folder: RunnerFolder) throws {
+        let (files, home) = (folder.path + "/package", folder.home)
+        RunnerFolder.removeAbandoned()
+        try Files.makeFolder(files)
         try package.unpack(into: files)
         var ends: [Int32] = [-1, -1]
         socketpair(AF_UNIX, Int32(SOCK_STREAM.rawValue | SOCK_CLOEXEC.rawValue), 0, &ends)

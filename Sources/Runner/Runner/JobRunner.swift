@@ -31,6 +31,8 @@ struct JobRunner: Sendable {
                 (kind: kind, type: $0, stop: AsyncStream.makeStream(of: Int32.self))
             }
         }
+        // Not awaited, because a large folder takes long.
+        Task { try? await onOwnThread { RunnerFolder.removeAbandoned() } }
         let profile = try await onOwnThread { ProfileReporter(self.settings, connection: self.connection) }
         // First, so that the first jobs can be placed.
         try? await profile.report()

@@ -34,6 +34,25 @@ import Testing
         }
     }
 
+    @Test func `only the folders of runners that have ended are removed`() throws {
+        let parent = try Files.makeTemporaryFolder()
+        defer { Files.removeTree(parent) }
+        let (living, foreign) = (try RunnerFolder(in: parent), try Files.makeTemporaryFolder(in: parent))
+        let dead = try Files.makeTemporaryFolder(in: parent)
+        try Files.makeFolder(dead + "/home")
+        for name in Files.names(in: living.path) where name != "home" { try Files.write([], to: "\(dead)/\(name)") }
+        try Files.write("secret".utf8, to: dead + "/home/key")
+        #expect(symlink(foreign, dead + "/home/link") == 0)
+        try Files.write([], to: foreign + "/file")
+
+        RunnerFolder.removeAbandoned(in: parent)
+
+        #expect(!Files.exists(dead))
+        #expect(Files.exists(living.home) && Files.exists(foreign + "/file"))
+        living.remove()
+        #expect(!Files.exists(living.path))
+    }
+
     @Test func `a program has nothing of the runner's environment, and none of its descriptors`() async throws {
         try await Workbench.with(commands: ["/usr/bin/"]) { bench async throws in
             let variables = try await bench.run("shell", #"{"command":["env"],"output":"lines"}"#)["output"]

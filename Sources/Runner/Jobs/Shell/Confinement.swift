@@ -11,7 +11,7 @@ struct Confinement {
     private static let isAvailable =
         (try? ChildProcess(bubblewrap + ["/bin/true"], errors: "/dev/null"))?.waitForEnd(seconds: 60) == .exited(0)
     /// Has what the programs of each tenant but the default one see as /tmp.
-    private static let scratch = Mutex<String?>(nil)
+    private static let scratch = Mutex<RunnerFolder?>(nil)
 
     /// Where the job's working directory is to be made; nil for the usual place.
     private(set) var temporaryFolder: String?
@@ -43,7 +43,7 @@ struct Confinement {
             for folder in allowances.dividedFolders where Files.exists("\(folder)/\(TenantFolder.marks)") {
                 hidden += ["\(folder)/\(TenantFolder.marks)"] + TenantFolder.all(in: folder)
             }
-            hidden += Self.scratch.withLock { $0.map { [$0] } ?? [] }
+            hidden += Self.scratch.withLock { $0.map { [$0.path] } ?? [] }
             guard !hidden.isEmpty else { return nil }
         }
         guard Self.isAvailable else {
@@ -73,8 +73,8 @@ struct Confinement {
     private static func temporaryFolder(of tenant: String) throws -> String {
         let folder = try scratch.withLock { root in
             // Clean-ups delete old folders.
-            if root.map(Files.exists) != true { root = try Files.makeTemporaryFolder() }
-            return "\(root ?? "")/\(TenantFolder.name(of: tenant))"
+            if root.map({ Files.exists($0.home) }) != true { root = try RunnerFolder() }
+            return "\(root?.home ?? "")/\(TenantFolder.name(of: tenant))"
         }
         try Files.makeFolder(folder)
         return folder

@@ -102,10 +102,12 @@ struct ShellJob {
 
     func run(_ attempt: Attempt, _ files: ShellFiles) throws -> JSONValue {
         try attempt.check()
-        guard let home = try? Files.makeTemporaryFolder(in: confinement?.temporaryFolder) else {
-            throw JobFailure("NOT_STARTED", "cannot make a temporary folder: \(SystemText.message(errno))")
+        let folder: RunnerFolder
+        do { folder = try RunnerFolder(in: confinement?.temporaryFolder) } catch {
+            throw JobFailure("NOT_STARTED", (error as? JobFailure)?.text ?? "\(error)")
         }
-        defer { if rmdir(home) != 0 { Files.removeTree(home) } }
+        defer { folder.remove() }
+        let home = folder.home
         try files.provide(in: home)
         attempt.noteEffect()
         var program = program
