@@ -119,6 +119,18 @@ import Testing
         #expect(String(decoding: details ?? [], as: UTF8.self).contains("object://in/a b.csv?version=1&key=7"))
     }
 
+    @Test func `an object that the trigger's own process has written starts no run`() throws {
+        try world.save(#""object":{"collection":"in"}"#)
+        for writer in [try world.schedule.processID, "another"] {
+            try world.engineStep {
+                var object = StoredObject(key: $0.newKey(), name: "a.csv", collection: "in")
+                object.writer = writer
+                try Scheduler.objectStored(object, tenantID: defaultTenantID, in: $0)
+            }
+        }
+        #expect(try world.runs.map(\.state) == [.skipped, .running])
+    }
+
     // MARK: Events
 
     @Test func `an event starts one run, and its cursor outlives the runner and the leader`() throws {

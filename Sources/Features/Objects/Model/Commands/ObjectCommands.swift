@@ -102,7 +102,9 @@ package struct StoreObject: CommandKind, FieldCoded {
     package func execute(in transaction: Transaction, as request: RequestID) throws -> Answer? {
         if let earlier = try earlierWrite(in: transaction.state) { return .content(StoredVersion(earlier)) }
         let row = try add(in: transaction)
-        if !row.name.isWorkFile { try transaction.announce(row, isNew: row.version == 1) }
+        // Without an instance, the process is only what a client has uploaded the document for.
+        let writer = row.processInstanceKey == nil ? nil : row.processID
+        if !row.name.isWorkFile { try transaction.announce(row, isNew: row.version == 1, writer: writer) }
         return .content(StoredVersion(row))
     }
 

@@ -68,8 +68,9 @@ extension GroupState {
 }
 
 extension Transaction {
-    func announce(_ row: ObjectRecord, isNew: Bool, formerName: String? = nil) throws {
-        try runtime(ObjectUpkeep.self).stored(ObjectArrival(row: row, isNew: isNew, formerName: formerName), self)
+    func announce(_ row: ObjectRecord, isNew: Bool, formerName: String? = nil, writer: String? = nil) throws {
+        let arrival = ObjectArrival(row: row, isNew: isNew, formerName: formerName, writer: writer)
+        try runtime(ObjectUpkeep.self).stored(arrival, self)
     }
 
     /// Notifies triggers of a version whose wait is over.

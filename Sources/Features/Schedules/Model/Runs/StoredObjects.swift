@@ -13,7 +13,7 @@ extension Scheduler {
         var object = StoredObject(key: row.key, name: row.name.name, collection: row.name.collection)
         (object.version, object.size) = (row.version, row.size)
         (object.contentType, object.contentHash) = (row.contentType, row.contentHash)
-        (object.isNew, object.formerName) = (arrival.isNew, arrival.formerName)
+        (object.isNew, object.formerName, object.writer) = (arrival.isNew, arrival.formerName, arrival.writer)
         try objectStored(object, tenantID: row.name.tenantID, in: transaction)
     }
 }

@@ -62,6 +62,8 @@ package struct StoredObject {
     var isNew = true
     /// A file that is renamed does not trigger the same schedule again.
     var formerName: String?
+    /// The process that has written it.
+    var writer: String?
 
     package init(key: Key, name: String, collection: String) {
         (self.key, self.name, self.collection) = (key, name, collection)
@@ -94,8 +96,13 @@ extension Scheduler {
                 details: details,
                 by: transaction.caller
             )
-            let memory = id == nil ? nil : definition.memory
-            try schedule.admit(run, remembering: memory, orderKey: object.name, latestOf: trigger.name(of: object))
+            if object.writer == row.processID {
+                // Each run would cause the next one.
+                try schedule.leaveOut(run, as: .skipped, reason: "the trigger's own process has written it")
+            } else {
+                let memory = id == nil ? nil : definition.memory
+                try schedule.admit(run, remembering: memory, orderKey: object.name, latestOf: trigger.name(of: object))
+            }
             try schedule.save()
         }
     }
