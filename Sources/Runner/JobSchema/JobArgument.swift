@@ -54,6 +54,8 @@ package struct JobArgument: Sendable {
     package private(set) var internalWords: [String] = []
     /// Whether a bundle's words and members are checked at deployment. The runner always checks them.
     package private(set) var isCheckedAtDeployment = true
+    /// False for one that is accepted without effect, and so is left out of the reference.
+    package private(set) var hasEffect = true
     package private(set) var syntax: Syntax?
 
     package init(_ name: String, _ type: ValueType, _ summary: String, default defaultValue: JSONValue? = nil) {
@@ -67,6 +69,8 @@ package struct JobArgument: Sendable {
 
     /// For arguments that a release has deployed unchecked: such bundles must still deploy.
     package var checkedOnlyAtRunTime: JobArgument { changed { $0.isCheckedAtDeployment = false } }
+
+    package var withoutEffect: JobArgument { changed { $0.hasEffect = false } }
 
     package func written(as syntax: Syntax) -> JobArgument { changed { $0.syntax = syntax } }
 

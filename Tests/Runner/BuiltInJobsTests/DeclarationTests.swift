@@ -79,7 +79,7 @@ import Testing
         // An inner argument that repeats an outermost one, like a lookup's `from`, does not list its members again.
         let outlines = arguments.map(outline)
         func rows(_ arguments: [JobArgument], prefix: String) -> [String] {
-            arguments.flatMap { argument -> [String] in
+            arguments.enumerated().flatMap { place, argument -> [String] in
                 let others = arguments.filter { $0.group == argument.group && $0.name != argument.name }
                 let need = others.isEmpty ? "required" : "this or " + list(others.map(\.name), " or ")
                 let fallback = argument.defaultValue.map { code($0.stringValue ?? $0.compact) } ?? ""
@@ -87,16 +87,35 @@ import Testing
                 let scope = actions.isEmpty ? "" : "For \(list(actions, ", ")). "
                 let inner = members(of: argument.type)
                 let isRepeated = !prefix.isEmpty && !inner.members.isEmpty && outlines.contains(outline(argument))
-                let note = isRepeated ? " It has the members of \(code(argument.name))." : ""
+                let (own, sharing) = unshared(inner.members, after: arguments[..<place])
+                let note = isRepeated ? " It has the members of \(code(argument.name))." : sharing
                 let cells = [
                     code(prefix + argument.name), phrase(argument.type), argument.group == nil ? fallback : need,
                     scope + argument.summary + note,
                 ]
                 return ["| " + cells.joined(separator: " | ") + " |"]
-                    + rows(isRepeated ? [] : inner.members, prefix: prefix + argument.name + inner.separator)
+                    + rows(isRepeated ? [] : own, prefix: prefix + argument.name + inner.separator)
             }
         }
         return ["| argument | type | default | meaning |", "|---|---|---|---|"] + rows(arguments, prefix: "")
+    }
+
+    /// The members to list, and a sentence that names those which an earlier argument has described.
+    private static func unshared(_ all: [JobArgument], after earlier: ArraySlice<JobArgument>)
+        -> (own: [JobArgument], note: String)
+    {
+        func description(_ member: JobArgument) -> [String] {
+            [member.name, phrase(member.type), member.summary, member.defaultValue?.compact ?? ""] + member.actions
+        }
+        let listed = all.filter(\.hasEffect)
+        for other in earlier {
+            let described = members(of: other.type).members.filter(\.hasEffect).map(description)
+            let shared = listed.filter { $0.group == nil && described.contains(description($0)) }.map(\.name)
+            guard shared.count >= 3 else { continue }
+            let note = " It also has \(list(shared, ", ")), as in \(code(other.name))."
+            return (listed.filter { !shared.contains($0.name) }, note)
+        }
+        return (listed, "")
     }
 
     private static func outline(_ argument: JobArgument) -> [String] {

@@ -66,7 +66,7 @@ extension TransformJob: BuiltInJob {
             SQLJob.parameters,
             JobArgument("xsd", .text, "For `xml`: the path of a schema that it must fit before any row is read.")
                 .written(as: .path),
-        ] + RowFormat.readingArguments + RowFormat.layoutArguments
+        ] + RowFormat.readingArguments + RowFormat.layoutArguments.map(\.withoutEffect)
 
     private static let targetMembers =
         [
