@@ -43,7 +43,7 @@ class CheckTests(unittest.TestCase):
           <callActivity id="call"><extensionElements><zeebe:calledElement processId="absent"/>
             <zeebe:executionListeners><zeebe:executionListener eventType="end" type="audit"/></zeebe:executionListeners>
           </extensionElements></callActivity>"""
-        token = {"inbound.auth.type": "JWT", "inbound.auth.jwt.jwkUrl": "{{secrets.KEYS}}"}
+        token = {"inbound.auth.type": "JWT", "inbound.auth.jwt.jwkUrl": "{{secrets.KEYS}}", "inbound.auth.jwt.audience": "a"}
         files = {
             "rest.bpmn": (task_model("a", REST, {"url": "{{secrets.URL}}"}), "runs", ["runs", "setup"]),
             "faulty.bpmn": (task_model("b", REST, {"url": "=url"}, {"errorExpression": "=if"}), "unsupported", ["unsupported"]),

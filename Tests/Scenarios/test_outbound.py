@@ -23,6 +23,7 @@ TOKEN = ".".join(base64.urlsafe_b64encode(part).decode().rstrip("=") for part in
 
 def deploy_webhook(api, name, address):
     settings = {"type": "io.camunda:webhook:1", "context": name, "auth.type": "JWT", "auth.jwt.jwkUrl": address}
+    settings["auth.jwt.audience"] = "hooks"
     start = properties({f"inbound.{key}": text for key, text in settings.items()})
     api.deploy({f"{name}.bpmn": model(name, f'<startEvent id="start">{start}</startEvent>')})
 

@@ -325,15 +325,17 @@ class WebhookTests(ConnectorCase):
         unsigned = f"{encoded({'alg': 'none'})}.{encoded(good)}."
         self.assertEqual([status(stranger.token(good)), status(unsigned), status("a.b"), self.call("token")], [401] * 4)
         self.assertEqual(len(self.instances("token")), 2)
-        deploy(jwkUrl=f"{server.url}/keys")
-        self.assertEqual(status(issuer.token({})), 200)
-        deploy(jwkUrl=server.serve("/none", {"keys": []}))
+        # A signature alone does not say that a token is meant for this webhook.
+        for settings, expected in [({}, 501), ({"requiredPermissions": "=[]"}, 501), ({"issuer": "shop"}, 200)]:
+            deploy(jwkUrl=f"{server.url}/keys", **settings)
+            self.assertEqual(status(issuer.token({"iss": "shop"})), expected, settings)
+        deploy(jwkUrl=server.serve("/none", {"keys": []}), audience="hooks")
         self.assertEqual(status(token), 503)
         # An address is never read as a path.
         (issuer.folder / "keys").write_text(json.dumps(issuer.keys))
         self.set_secret("KEYS", str(issuer.folder / "keys"))
         for address, expected in [(str(issuer.folder / "keys"), 501), ("{{secrets.KEYS}}", 503)]:
-            deploy(jwkUrl=address)
+            deploy(jwkUrl=address, audience="hooks")
             self.assertEqual(status(token), expected)
 
     def test_responses(self):

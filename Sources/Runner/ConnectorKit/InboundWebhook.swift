@@ -152,6 +152,12 @@ package struct InboundWebhook: Sendable {
         return roles
     }
 
+    /// Whether it would check only who signed a token. Many providers sign one for anybody who has an account.
+    package var acceptsEveryToken: Bool {
+        login == "JWT" && settings["auth.jwt.issuer"] == nil && settings["auth.jwt.audience"] == nil
+            && (try? requiredRoles())?.isEmpty == true
+    }
+
     private func tokenRefusal(_ given: ConnectorExpressions) throws(ConnectorExpressions.Fault) -> String? {
         for name in settings.keys.sorted() where name.hasPrefix("auth.jwt.") && !Self.tokenExpressions.contains(name) {
             guard Self.tokenTexts.contains(name) else { return "'inbound.\(name)' is not supported. Remove it" }
@@ -165,6 +171,9 @@ package struct InboundWebhook: Sendable {
         guard try requiredRoles().isEmpty || given["auth.jwt.permissionsExpression"] != nil else {
             return "'inbound.auth.jwt.permissionsExpression' is missing, so no token can have the required roles"
         }
-        return nil
+        guard acceptsEveryToken else { return nil }
+        return "Every token of the provider would be accepted, also one for another application. Set "
+            + "'inbound.auth.jwt.audience' or 'inbound.auth.jwt.requiredPermissions'. To accept them all, set "
+            + "'inbound.auth.jwt.issuer'"
     }
 }
