@@ -11,7 +11,7 @@ struct SQLRequest: ConnectorRequest {
     static let authorityEnds = "/?;"
 
     let servers: [(host: String, port: Int)]
-    private let connection: Connection
+    let connection: Connection
     private let arguments: JSONValue
 
     init(_ inputs: JSONValue, _ attempt: Attempt) throws {
@@ -38,7 +38,7 @@ struct SQLRequest: ConnectorRequest {
         let settings = JSONFields(texts: [
             "host": host, "port": number, "user": properties["user"],
             "database": properties["database"] ?? properties["databasename"] ?? (isPostgres ? properties["user"] : nil),
-            "sslmode": Self.security(properties.mapValues { $0.lowercased() }, isPostgres: isPostgres) ?? "prefer",
+            "sslmode": Self.security(properties.mapValues { $0.lowercased() }, host: host, isPostgres: isPostgres),
             "driver": isPostgres ? nil : product == "MSSQL" ? "FreeTDS" : "MariaDB Unicode",
         ])
         let type: any ConnectionType.Type = isPostgres ? PostgresConnection.self : ODBCConnection.self
@@ -74,16 +74,23 @@ struct SQLRequest: ConnectorRequest {
         return (host, server.port.map { String($0) }, properties)
     }
 
-    /// The `sslmode` that is at least as strict as the properties of any of the JDBC drivers. Nil if they ask for
-    /// nothing: unchanged models rely on the drivers' default, which does not verify.
-    private static func security(_ properties: [String: String], isPostgres: Bool) -> String? {
+    /// The `sslmode` that the properties of any of the JDBC drivers ask for. Nil leaves a connection's default.
+    private static func security(_ properties: [String: String], host: String, isPostgres: Bool) -> String? {
         if let mode = properties["sslmode"] {
             if isPostgres { return mode }
-            return mode.hasPrefix("verify") ? "verify-full" : ["required", "trust"].contains(mode) ? "require" : nil
+            if ["require", "required", "trust"].contains(mode) { return "require" }
+            if ["prefer", "preferred", "disable", "disabled", "false"].contains(mode) { return "prefer" }
+            return mode.hasPrefix("verify") ? "verify-full" : nil
         }
         func isOn(_ name: String) -> Bool { ["true", "strict", ""].contains(properties[name] ?? "false") }
-        if isOn("ssl") || isOn("encrypt") { return isOn("trustservercertificate") ? "require" : "verify-full" }
-        return isOn("usessl") || isOn("requiressl") ? "require" : nil
+        func isOff(_ name: String) -> Bool { ["false", "no", "optional"].contains(properties[name] ?? "") }
+        let trusts = isOn("trustservercertificate")
+        if isOn("ssl") || isOn("encrypt") { return trusts ? "require" : "verify-full" }
+        if isOn("usessl") || isOn("requiressl") {
+            return trusts || ConnectionSecurity.isLoopback(host) ? "require" : "verify-full"
+        }
+        if ["ssl", "encrypt", "usessl"].contains(where: isOff) { return "prefer" }
+        return trusts ? "require" : nil
     }
 
     func run(_ context: JobContext) async throws -> JSONValue {
