@@ -57,6 +57,20 @@ import Testing
         #expect(verdict != .unhealthy || !judgement.findings.contains { $0.text.contains("one more") })
     }
 
+    @Test(arguments: [nil, "learner", "joining", "voter", "leaving"] as [String?])
+    func `a group with fewer than three voters degrades a cluster that has three`(_ third: String?) {
+        var facts = facts()
+        for place in 0..<3 { facts.members[place].replicas = [1: "voter", 2: "voter"] }
+        facts.members[2].replicas?[2] = third
+
+        let findings = Judgement(facts).findings
+
+        let text = "group 2 has too few voters to survive the loss of a node; see: thalweg cluster plan"
+        #expect(findings.map(\.text) == (third == "voter" || third == "leaving" ? [] : [text]))
+        // Drills pass over findings about `voters`.
+        #expect(findings.allSatisfy { $0.verdict == .degraded && $0.subject == .members })
+    }
+
     @Test func `lag, a hold and a wrong clock degrade, and the clock is blamed on the odd node`() {
         var facts = facts()
         (facts.lagReason, facts.hold) = ("node 2 is behind", "it is a trial")

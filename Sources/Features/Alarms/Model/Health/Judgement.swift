@@ -52,6 +52,7 @@ package struct Judgement: Sendable {
         judgeMembers()
         judgeClocks()
         judgeVoters()
+        judgeGroups()
     }
 
     package var verdict: Verdict { findings.first?.verdict ?? .healthy }
@@ -160,9 +161,26 @@ package struct Judgement: Sendable {
         let (all, less) = count == 2 ? ("two", "one") : ("\(count)", "\(count - 1)")
         note(.voters, "\(all) voters tolerate \(number), just like \(less); add another")
     }
+
+    /// Placed groups get their voters one by one, after the cluster has got its own.
+    private mutating func judgeGroups() {
+        guard voters.count >= 3 else { return }
+        var counts: [GroupID: Int] = [:]
+        for member in facts.members {
+            for (group, role) in member.replicas ?? [:] where MemberStatus.votes(as: role) {
+                counts[group, default: 0] += 1
+            }
+        }
+        let weak = counts.filter { $0.value < 3 }.keys.sorted().map { "\($0)" }
+        guard !weak.isEmpty else { return }
+        let which = weak.count == 1 ? "group \(weak[0]) has" : "groups \(weak.joined(separator: ", ")) have"
+        note(.members, "\(which) too few voters to survive the loss of a node; see: thalweg cluster plan")
+    }
 }
 
 extension MemberStatus {
     /// Whether it has a vote in any group, and so counts towards a quorum.
-    fileprivate var hasVote: Bool { (roles.values + [role]).contains { $0 == "voter" || $0 == "leaving" } }
+    fileprivate var hasVote: Bool { (roles.values + [role]).contains(where: Self.votes) }
+
+    fileprivate static func votes(as role: String) -> Bool { role == "voter" || role == "leaving" }
 }
