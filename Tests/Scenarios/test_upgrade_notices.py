@@ -27,6 +27,11 @@ DRAWN = """<definitions xmlns="http://www.omg.org/spec/BPMN/20100524/MODEL" xmln
 <zeebe:taskDefinition type="{}"/><zeebe:ioMapping>
 <zeebe:input source='={{action: "query", collection: "orders", filter: wanted}}' target="with"/>
 </zeebe:ioMapping></extensionElements></serviceTask></process></definitions>"""
+HOOK = """<definitions xmlns="http://www.omg.org/spec/BPMN/20100524/MODEL" xmlns:zeebe="http://camunda.org/schema/zeebe/1.0"
+ targetNamespace="test"><process id="hook" isExecutable="true"><startEvent id="start"><extensionElements><zeebe:properties>
+<zeebe:property name="inbound.type" value="io.camunda:webhook:1"/><zeebe:property name="inbound.context" value="a"/>
+<zeebe:property name="inbound.auth.type" value="JWT"/><zeebe:property name="inbound.auth.jwt.jwkUrl" value="{{secrets.KEYS}}"/>
+</zeebe:properties></extensionElements></startEvent></process></definitions>"""
 ZONED = "name: zoned\nstrict: true\ntimeZone: Asia/Tokyo\nsteps: [{sql: {connection: local, query: select 1}}]\n"
 LOGIN = {"database": "erp", "user": "ada"}
 CONNECTIONS = {
@@ -44,6 +49,7 @@ EXPECTED = [
     ("connection-tls", "remote", []),
     ("connection-utc", "local", []),
     ("connection-utc", "remote", []),
+    ("connector-tls", "jdbc", ["find"]),
     ("job-strict", "drawn", ["find"]),
     ("move-refused", "nightly", ["line 7"]),
     ("outcome-unknown", "nightly", ["export", "plain"]),
@@ -63,6 +69,7 @@ EXPECTED = [
     ("trigger-older-file", "arrivals", []),
     ("trigger-order", "arrivals", []),
     ("trigger-pattern-case", "arrivals", []),
+    ("webhook-token", "hook", ["start"]),
 ]
 
 
@@ -85,6 +92,7 @@ class UpgradeNoticeTests(unittest.TestCase):
         api.call("POST", f"/v2/resources/{key}/deletion", {})
         api.deploy({"lenient.bundle.yaml": "name: lenient\nsteps: [{job: work}]\n"})
         api.deploy({"drawn.bpmn": DRAWN.format("drawn", "thalweg:object@north"), "own.bpmn": DRAWN.format("own", "find")})
+        api.deploy({"hook.bpmn": HOOK, "jdbc.bpmn": DRAWN.format("jdbc", "io.camunda:connector-jdbc:1")})
         yearly = {"processDefinitionId": "own", "cron": "@yearly", "timeZone": "Europe/Berlin"}
         api.call("PUT", "/thalweg/v1/schedules/yearly", yearly | {"variables": {"region": "north"}})
         api.call("PUT", "/thalweg/v1/schedules/plain", yearly)

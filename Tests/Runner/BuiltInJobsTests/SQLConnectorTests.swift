@@ -21,7 +21,8 @@ import Testing
             ("MSSQL", "db;databaseName=a;user=a;trustServerCertificate=true", "require"),
         ] as [(String, String, String?)]
     )
-    func `only the model weakens the check of the server`(_ product: String, _ address: String, _ mode: String?) throws {
+    func `only the model weakens the check of the server`(_ product: String, _ address: String, _ mode: String?) throws
+    {
         let text = #"{"database":"\#(product)","connection":{"uri":"jdbc:a://\#(address)"},"data":{"query":"a"}}"#
         let attempt = Attempt(jobKey: "1", number: 1, idempotencyKey: "", leaseEnd: .max)
 

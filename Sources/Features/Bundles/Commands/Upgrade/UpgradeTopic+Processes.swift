@@ -4,10 +4,11 @@ import BuiltInJobs
 import Bundles
 package import ClusterAdminFeature
 import CommandLineClient
+import ConnectorKit
 import JSON
 
 extension UpgradeTopic {
-    /// The latest version of each bundle, and of each model that has built-in jobs, approvals or data types.
+    /// The latest version of each bundle, and of each model that has built-in jobs, connectors, approvals or types.
     package static var processes: UpgradeTopic {
         var search = SearchRequest(
             collection: "/process-definitions",
@@ -52,12 +53,35 @@ extension UpgradeTopic {
     }
 
     private static func findings(ofModel file: [UInt8], named name: String) -> [Finding] {
-        guard ["thalweg:", "completedBy", "structureRef"].contains(where: { file.firstRange(of: $0.utf8) != nil }),
+        let signs = ["thalweg:", "completedBy", "structureRef", OutboundConnector.sql.rawValue, InboundWebhook.type]
+        guard signs.contains(where: { file.firstRange(of: $0.utf8) != nil }),
             let resource = try? BPMNParser.parse(file, resourceName: name + ".bpmn", isDeployed: true),
             let model = resource.processes.first(where: { $0.id == name })
         else { return [] }
         return ProcessChanges.ofSteps.findings(in: DeployedStep.all(in: model))
             + AccessChanges.findings(in: model, source: file) + findings(ofTypesIn: model)
+            + findings(ofConnectorsIn: model, source: file)
+    }
+
+    private static func findings(ofConnectorsIn model: ProcessModel, source: [UInt8]) -> [Finding] {
+        let verifies = DefaultChange(
+            "connector-tls",
+            "The SQL connector needs TLS and a trusted certificate from another machine, unless the model says less.",
+            remedy: "Try the JDBC property 'sslmode=verify-full' now. 'sslmode=prefer' goes on without the check."
+        )
+        let refuses = DefaultChange(
+            "webhook-token",
+            "A webhook that accepts every token of its provider refuses all calls.",
+            remedy: "Set 'audience', 'requiredPermissions' or 'issuer' under 'inbound.auth.jwt', and deploy it again."
+        )
+        let properties = BPMNParser.properties(in: source)
+        return model.elements.compactMap { element -> Finding? in
+            if case .literal(let type)? = element.job?.type, type == OutboundConnector.sql.rawValue {
+                return (verifies, element.id)
+            }
+            let webhook = InboundWebhook(element, properties: properties[element.id] ?? [])
+            return webhook?.acceptsEveryToken == true ? (refuses, element.id) : nil
+        }
     }
 
     private static func findings(ofTypesIn model: ProcessModel) -> [Finding] {
