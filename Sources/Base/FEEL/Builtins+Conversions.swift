@@ -1,3 +1,5 @@
+import JSON
+
 /// Conversion functions (DMN 1.3, table 72).
 extension BuiltinFunction {
     static let conversions: [BuiltinFunction] = [
@@ -121,6 +123,12 @@ extension Evaluator {
         }
     }
 
+    private static func quote(_ string: String, to text: inout String) {
+        var writer = JSONWriter(shortEscapes: .whiteSpace)
+        writer.string(string)
+        text += String(decoding: writer.bytes, as: UTF8.self)
+    }
+
     /// Writes a value as JSON; temporal values and ranges become strings, functions null.
     mutating func writeJSON(_ value: FEELValue, to text: inout String, depth: Int) throws(FEELEvaluationError) {
         try self.enterText(text, depth)
@@ -128,7 +136,7 @@ extension Evaluator {
         case .null, .function: text += "null"
         case .boolean: try self.write(value, to: &text, depth: depth)
         case .number(let number): text += number.description
-        case .string(let string): JSONReader.quote(string, to: &text)
+        case .string(let string): Self.quote(string, to: &text)
         case .list(let elements):
             text += "["
             for (index, element) in elements.enumerated() {
@@ -140,17 +148,17 @@ extension Evaluator {
             text += "{"
             for (index, entry) in context.entries.enumerated() {
                 if index > 0 { text += "," }
-                JSONReader.quote(entry.key, to: &text)
+                Self.quote(entry.key, to: &text)
                 text += ":"
                 try self.writeJSON(entry.value, to: &text, depth: depth + 1)
             }
             text += "}"
         case .dateTime(let dateTime):
-            JSONReader.quote((dateTime.resolved(self.environment.timeZoneRules) ?? dateTime).isoText, to: &text)
+            Self.quote((dateTime.resolved(self.environment.timeZoneRules) ?? dateTime).isoText, to: &text)
         case .range, .date, .time, .daysTimeDuration, .yearsMonthsDuration:
             var bare = ""
             try self.write(value, to: &bare, depth: depth)
-            JSONReader.quote(bare, to: &text)
+            Self.quote(bare, to: &text)
         }
     }
 }

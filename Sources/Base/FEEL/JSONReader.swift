@@ -1,4 +1,10 @@
+import JSON
+
 /// Reads JSON (RFC 8259) into FEEL values.
+///
+/// Only strings are left to `JSONParser`, whose grammar would change the values of deployed expressions: here a
+/// repeated key replaces the earlier value, numbers such as `007` count, and a limit of the evaluator that is reached
+/// before a syntax error is an error, not null.
 struct JSONReader {
     private let bytes: [UInt8]
     private var position = 0
@@ -74,7 +80,7 @@ struct JSONReader {
         if self.skip(0x7D) { return .context(context) }
         repeat {
             self.skipBlanks()
-            guard self.next == 0x22, let key = try self.string(&evaluator), self.skip(0x3A),
+            guard let key = try self.string(&evaluator), self.skip(0x3A),
                 let value = try self.value(&evaluator, depth: depth)
             else { return nil }
             context[key] = value
@@ -83,70 +89,8 @@ struct JSONReader {
     }
 
     private mutating func string(_ evaluator: inout Evaluator) throws(FEELEvaluationError) -> String? {
-        self.position += 1
-        var text: [UInt8] = []
-        while let byte = self.next, byte != 0x22 {
-            guard byte >= 0x20 else { return nil }
-            self.position += 1
-            if byte != 0x5C {
-                text.append(byte)
-            } else {
-                guard let escaped = self.escape() else { return nil }
-                text.append(contentsOf: escaped)
-            }
-        }
-        guard self.next == 0x22 else { return nil }
-        self.position += 1
-        try evaluator.produce(bytes: text.count)
-        return String(decoding: text, as: UTF8.self)
-    }
-
-    private mutating func escape() -> [UInt8]? {
-        guard let byte = self.next else { return nil }
-        self.position += 1
-        switch byte {
-        case 0x22, 0x5C, 0x2F: return [byte]
-        case 0x62: return [0x08]
-        case 0x66: return [0x0C]
-        case 0x6E: return [0x0A]
-        case 0x72: return [0x0D]
-        case 0x74: return [0x09]
-        case 0x75:
-            guard let high = self.codeUnit() else { return nil }
-            guard 0xD800...0xDBFF ~= high else { return Unicode.Scalar(high).map { Array(String($0).utf8) } }
-            guard self.skip(word: "\\u"), let low = self.codeUnit(), 0xDC00...0xDFFF ~= low else { return nil }
-            return Unicode.Scalar(0x10000 + (high - 0xD800) << 10 + (low - 0xDC00)).map { Array(String($0).utf8) }
-        default: return nil
-        }
-    }
-
-    private mutating func codeUnit() -> UInt32? {
-        guard self.bytes.count - self.position >= 4 else { return nil }
-        var value: UInt32 = 0
-        for byte in self.bytes[self.position..<(self.position + 4)] {
-            guard let digit = Character(Unicode.Scalar(byte)).hexDigitValue else { return nil }
-            value = value << 4 | UInt32(digit)
-        }
-        self.position += 4
-        return value
-    }
-
-    /// Appends a string as a JSON literal.
-    static func quote(_ string: String, to text: inout String) {
-        text += "\""
-        for scalar in string.unicodeScalars {
-            switch scalar {
-            case "\"": text += "\\\""
-            case "\\": text += "\\\\"
-            case "\n": text += "\\n"
-            case "\r": text += "\\r"
-            case "\t": text += "\\t"
-            case "\u{0}"..<" ":
-                let digits = String(scalar.value, radix: 16)
-                text += "\\u" + String(repeating: "0", count: 4 - digits.count) + digits
-            default: text.unicodeScalars.append(scalar)
-            }
-        }
-        text += "\""
+        guard let text = JSONParser.string(in: self.bytes, at: &self.position) else { return nil }
+        try evaluator.produce(bytes: text.utf8.count)
+        return text
     }
 }

@@ -28,6 +28,20 @@ package enum JSONParser {
     package static func parse(_ text: String, limits: JSONLimits = .default) throws(JSONError) -> JSONValue {
         try Self.parse(Array(text.utf8), limits: limits)
     }
+
+    /// Reads one string of any length and moves `offset` past it, for a reader with a grammar of its own.
+    ///
+    /// - Returns: nil if no valid string begins at `offset`.
+    package static func string(in bytes: [UInt8], at offset: inout Int) -> String? {
+        bytes.withUnsafeBufferPointer { buffer in
+            var lexer = JSONLexer(JSONBytes(buffer), limits: JSONLimits(stringBytes: .max))
+            lexer.offset = offset
+            guard lexer.current == UInt8(ascii: "\""), let token = try? lexer.string() else { return nil }
+            offset = lexer.offset
+            var scratch: [UInt8] = []
+            return JSONStringDecoding.string(token, in: lexer.bytes, scratch: &scratch)
+        }
+    }
 }
 
 /// Builds the tree bottom up: finished values wait on one stack until their container closes, so every array is made

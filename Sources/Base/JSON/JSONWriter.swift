@@ -10,6 +10,15 @@ package struct JSONWriter {
         case pretty
     }
 
+    /// Which control characters get a letter, as in `\n`, in place of `\u00XX`. A text that is stored or compared
+    /// keeps the spelling that it has always had.
+    package enum ShortEscapes: Sendable {
+        case all
+        /// Tab, line feed and carriage return.
+        case whiteSpace
+        case never
+    }
+
     private enum Scope {
         case emptyArray, array
         case emptyObject, object
@@ -20,12 +29,14 @@ package struct JSONWriter {
     /// What has been written so far; a complete document once every container is closed.
     package private(set) var bytes: [UInt8]
     private let layout: Layout
+    private let shortEscapes: ShortEscapes
     private var scopes: [Scope] = []
 
     /// Appends to `bytes`, for example to a buffer whose space is used again.
-    package init(appendingTo bytes: [UInt8] = [], layout: Layout = .compact) {
+    package init(appendingTo bytes: [UInt8] = [], layout: Layout = .compact, shortEscapes: ShortEscapes = .all) {
         self.bytes = bytes
         self.layout = layout
+        self.shortEscapes = shortEscapes
     }
 
     /// Reserves capacity up front. Meant for short-lived texts, because the array keeps that capacity.
@@ -306,11 +317,11 @@ package struct JSONWriter {
     private mutating func appendEscape(_ byte: UInt8) {
         self.bytes.append(UInt8(ascii: "\\"))
         switch byte {
-        case 0x08: self.bytes.append(UInt8(ascii: "b"))
-        case 0x09: self.bytes.append(UInt8(ascii: "t"))
-        case 0x0A: self.bytes.append(UInt8(ascii: "n"))
-        case 0x0C: self.bytes.append(UInt8(ascii: "f"))
-        case 0x0D: self.bytes.append(UInt8(ascii: "r"))
+        case 0x08 where self.shortEscapes == .all: self.bytes.append(UInt8(ascii: "b"))
+        case 0x09 where self.shortEscapes != .never: self.bytes.append(UInt8(ascii: "t"))
+        case 0x0A where self.shortEscapes != .never: self.bytes.append(UInt8(ascii: "n"))
+        case 0x0C where self.shortEscapes == .all: self.bytes.append(UInt8(ascii: "f"))
+        case 0x0D where self.shortEscapes != .never: self.bytes.append(UInt8(ascii: "r"))
         case UInt8(ascii: "\""), UInt8(ascii: "\\"): self.bytes.append(byte)
         default:
             self.append("u00")

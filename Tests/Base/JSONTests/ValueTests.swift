@@ -160,3 +160,28 @@ struct ScannerTests {
         #expect(String(decoding: compacted, as: UTF8.self) == expected)
     }
 }
+
+struct SingleStringTests {
+    @Test(
+        arguments: [
+            (.all, #""\b\t\n\f\r""#), (.whiteSpace, #""\u0008\t\n\u000c\r""#),
+            (.never, #""\u0008\u0009\u000a\u000c\u000d""#),
+        ] as [(JSONWriter.ShortEscapes, String)]
+    )
+    func `control characters are spelled as asked`(escapes: JSONWriter.ShortEscapes, text: String) {
+        var writer = JSONWriter(shortEscapes: escapes)
+
+        writer.string("\u{8}\t\n\u{C}\r")
+
+        #expect(writer.bytes == Array(text.utf8))
+    }
+
+    @Test func `a string is read from the middle of a text, and only where one begins`() {
+        let bytes = Array(#"x"a\n","b"#.utf8)
+        var offset = 1
+
+        #expect(JSONParser.string(in: bytes, at: &offset) == "a\n")
+        #expect(offset == 6)
+        for var start in [0, 6, 7, bytes.count] { #expect(JSONParser.string(in: bytes, at: &start) == nil) }
+    }
+}
