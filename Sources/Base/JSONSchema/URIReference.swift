@@ -1,3 +1,5 @@
+import Basics
+
 /// As much of RFC 3986 as identifiers of schemas need. Nothing is ever fetched.
 struct URIReference {
     /// The part before the fragment.
@@ -7,18 +9,8 @@ struct URIReference {
 
     init(_ text: String) {
         self.address = text.prefix { $0 != "#" }
-        var (rest, bytes) = (Array(text.utf8.dropFirst(self.address.utf8.count + 1))[...], [UInt8]())
-        while let byte = rest.popFirst() {
-            if byte == UInt8(ascii: "%"), rest.count >= 2,
-                let coded = UInt8(String(decoding: rest.prefix(2), as: UTF8.self), radix: 16)
-            {
-                bytes.append(coded)
-                rest = rest.dropFirst(2)
-            } else {
-                bytes.append(byte)
-            }
-        }
-        self.fragment = String(decoding: bytes, as: UTF8.self)
+        let fragment = Array(text.utf8.dropFirst(self.address.utf8.count + 1))
+        self.fragment = String(decoding: PercentEncoding.decode(bytes: fragment), as: UTF8.self)
     }
 
     var isAbsolute: Bool { self.address.prefix { $0 != "/" && $0 != "?" }.contains(":") }

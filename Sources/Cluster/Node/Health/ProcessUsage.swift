@@ -1,5 +1,6 @@
 import Foundation
 import Glibc
+import System
 
 /// This process's resource usage, from the kernel. Reads no disk.
 package enum ProcessUsage {
@@ -21,12 +22,8 @@ package enum ProcessUsage {
     package static var fileLimit: Int { sysconf(Int32(_SC_OPEN_MAX)) }
 
     package static var openFiles: Int? {
-        guard let folder = opendir("/proc/self/fd") else { return nil }
-        defer { closedir(folder) }
-        // Without ".", ".." and the folder itself.
-        var count = -3
-        while readdir(folder) != nil { count += 1 }
-        return count
+        // Without the folder itself.
+        (try? FileCalls.list("/proc/self/fd")).map { $0.names.count - 1 }
     }
 
     private static var pageBytes: UInt64 { UInt64(clamping: sysconf(Int32(_SC_PAGESIZE))) }

@@ -38,21 +38,10 @@ package final class XMLSchemaCheck {
         /// An address on the web stands for the file of the same name beside the main schema.
         func path(of address: String) -> String {
             guard address.hasPrefix(Self.base) else {
-                let name = Self.unescaped(address.split(separator: "/").last ?? "")
+                let name = PercentEncoding.decode((address.split(separator: "/").last ?? "").utf8)
                 return root + (names.dropLast() + [name]).joined(separator: "/")
             }
-            return root + Self.unescaped(address.dropFirst(Self.base.count))
-        }
-
-        private static func unescaped(_ text: Substring) -> String {
-            var rest = Array(text.utf8)[...]
-            var bytes: [UInt8] = []
-            while let byte = rest.popFirst() {
-                let code = byte == 0x25 ? UInt8(String(decoding: rest.prefix(2), as: UTF8.self), radix: 16) : nil
-                bytes.append(code ?? byte)
-                if code != nil { rest = rest.dropFirst(2) }
-            }
-            return String(decoding: bytes, as: UTF8.self)
+            return root + PercentEncoding.decode(address.dropFirst(Self.base.count).utf8)
         }
 
         /// - Returns: bytes that are valid until the next call.
