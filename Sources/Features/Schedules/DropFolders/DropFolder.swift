@@ -1,7 +1,6 @@
 import Basics
 import Foundation
 import Glibc
-import ProcessKit
 import Schedules
 import StateMachine
 

@@ -1,5 +1,4 @@
 import JSON
-import ProcessKit
 
 /// The report for machines. Times are in seconds, from the beginning of the load.
 enum JSONReport {
