@@ -48,7 +48,7 @@ package struct TestNode: Sendable {
         self.commands = RecordedCommands(node.commands)
         self.front = front(self.commands)
         let end = ContinuousClock.now + .seconds(30)
-        while await node.status.notReadyReason() != nil, .now < end { try? await Task.sleep(for: .milliseconds(5)) }
+        await waitUntil(pause: .milliseconds(5), deadline: end) { await node.status.notReadyReason() == nil }
     }
 
     mutating func begin(on port: Int, logger: Logger) {

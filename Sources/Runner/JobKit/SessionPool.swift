@@ -1,5 +1,6 @@
 package import JSON
 import Synchronization
+import System
 
 /// A login to a server that can serve one job after another. Only one thread has it at a time.
 package protocol ReusableSession: AnyObject {
@@ -99,14 +100,12 @@ private final class IdleSessions: JobResource {
 
     /// Until no session is left.
     private func sweep() async {
-        while true {
-            try? await Task.sleep(for: .seconds(1))
+        await waitUntil(pause: .seconds(1), sleepsFirst: true) {
             close(expiredAt: Attempt.now)
-            let goesOn = state.withLock { state in
+            return state.withLock { state in
                 state.isSwept = !state.entries.isEmpty
-                return state.isSwept
+                return !state.isSwept
             }
-            guard goesOn else { return }
         }
     }
 

@@ -40,7 +40,7 @@ package enum SelfPromotion {
         }
         let listed = DataFolder.readText(path)?.split(separator: " ").compactMap { UInt64($0) } ?? []
         var open = listed.isEmpty ? [administration.node] : listed.map { NodeID($0) }
-        while !open.isEmpty, (try? await Task.sleep(for: .milliseconds(500))) != nil {
+        await waitUntil(pause: .milliseconds(500), sleepsFirst: true) {
             for node in open {
                 let members = administration.groups.membership.configuration
                 // Without a vote here, there has been a switch-over, and the listed nodes are the standby again.
@@ -54,6 +54,7 @@ package enum SelfPromotion {
                 // A node must not be promoted again after a later switch-over.
                 if open.isEmpty { unlink(path) } else { try? request(open, folder: folder.path) }
             }
+            return open.isEmpty
         }
     }
 

@@ -87,7 +87,8 @@ package final class HoldService: Sendable {
         var elapsed = sighting.map { NodeClock.wall - $0.time } ?? 0
         var (failures, wasProvisional) = (Set<String>(), hold.file.record.isProvisional)
         let slowPause: Int64 = watches.keys.contains { $0.hasPrefix("s3://") } ? 5_000 : 2_000
-        while hold.file.record.watchesOriginal, !watches.isEmpty {
+        await waitUntil(pause: .milliseconds(elapsed)) {
+            guard hold.file.record.watchesOriginal, !watches.isEmpty else { return true }
             let copy = HeartbeatFolder.Copy(clusterID: base.folder.identity.clusterID, record: hold.file.record)
             for location in watches.keys.sorted() {
                 do {
@@ -107,7 +108,7 @@ package final class HoldService: Sendable {
             }
             // Only the pause counts: a slow read may return what the file held when it began.
             elapsed = hold.file.record.cause == nil ? slowPause : 500
-            guard (try? await Task.sleep(for: .milliseconds(elapsed))) != nil else { return }
+            return false
         }
     }
 }

@@ -43,10 +43,10 @@ actor PlacementController {
     }
 
     func run() async {
-        while !isStopped {
-            if base.reports.isActive { reconcile() }
-            // A pass takes longer with more groups.
-            try? await Task.sleep(for: base.groups.areMany ? Self.interval * 5 : Self.interval)
+        // A pass takes longer with more groups.
+        await waitUntil(pause: base.groups.areMany ? Self.interval * 5 : Self.interval) {
+            if !isStopped, base.reports.isActive { reconcile() }
+            return isStopped
         }
     }
 

@@ -138,7 +138,7 @@ struct ChunkReconciler: Sendable {
     /// Slowly scrubs all chunks until the task is cancelled. The next round replaces damaged ones.
     func scan() async {
         var next = ContinuousClock.now + interval
-        while (try? await Task.sleep(until: next)) != nil {
+        await every(ContinuousClock.now.duration(to: next), sleepsFirst: true) {
             next = .now + interval
             for chunk in (try? await offload { try store.folder.names() }) ?? [] {
                 let count = try? await offload { try store.read(chunk)?.count }

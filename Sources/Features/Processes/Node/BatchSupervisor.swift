@@ -35,11 +35,13 @@ final class BatchSupervisor: Sendable {
     func run() async {
         for await _ in changes.stream {
             var seen: Set<Key> = []
-            while case let open = mandates.withLock({ $0 }), !open.isEmpty, !Task.isCancelled {
+            await waitUntil(pause: Self.pause) {
+                let open = mandates.withLock { $0 }
+                if open.isEmpty || Task.isCancelled { return true }
                 for mandate in open where await isOver(mandate, seen: &seen) {
                     mandates.withLock { $0.removeAll { $0.key == mandate.key } }
                 }
-                try? await Task.sleep(for: Self.pause)
+                return false
             }
         }
         gate.withLock { $0 = nil }
