@@ -1,3 +1,4 @@
+import Basics
 import Foundation
 
 /// Writes any text so that it stays one value of one header.
@@ -44,7 +45,7 @@ enum HeaderText {
 
     /// RFC 2047.
     private static func encodedWords(_ text: String) -> String {
-        pieces(of: text, bytes: 39).map { "=?utf-8?b?\($0.base64)?=" }.joined(separator: "\r\n ")
+        pieces(of: text, bytes: 39).map { "=?utf-8?b?\(Base64.encode(text: $0))?=" }.joined(separator: "\r\n ")
     }
 
     /// At least one piece, and no code point is split.

@@ -1,4 +1,4 @@
-import Foundation
+import Basics
 
 /// The bytes of a mail, or of a part of one. Attachments are read only while they are sent.
 ///
@@ -82,9 +82,12 @@ struct MailContent {
     }
 
     private static func lines(_ bytes: [UInt8]) -> [UInt8] {
-        let text = Data(bytes).base64EncodedData(
-            options: [.lineLength76Characters, .endLineWithCarriageReturn, .endLineWithLineFeed]
-        )
-        return [UInt8](text) + (text.last == 10 ? [] : [13, 10])
+        let text = Array(Base64.encode(bytes).utf8)
+        var lines: [UInt8] = []
+        for start in stride(from: 0, to: text.count, by: lineBytes / 3 * 4) {
+            lines += text[start...].prefix(lineBytes / 3 * 4)
+            lines += "\r\n".utf8
+        }
+        return lines
     }
 }

@@ -1,3 +1,4 @@
+import Basics
 import Foundation
 
 /// Where an SMTP or IMAP server is, and how connections to it are protected.
@@ -51,12 +52,9 @@ package enum MailLogin: Sendable {
     /// The SASL mechanism that needs only one message, and that message in Base64.
     package var sasl: (mechanism: String, message: String) {
         switch self {
-        case .password(let user, let password): ("PLAIN", "\0\(user)\0\(password)".base64)
-        case .token(let user, let token): ("XOAUTH2", "user=\(user)\u{1}auth=Bearer \(token)\u{1}\u{1}".base64)
+        case .password(let user, let password): ("PLAIN", Base64.encode(text: "\0\(user)\0\(password)"))
+        case .token(let user, let token):
+            ("XOAUTH2", Base64.encode(text: "user=\(user)\u{1}auth=Bearer \(token)\u{1}\u{1}"))
         }
     }
-}
-
-extension String {
-    var base64: String { Data(utf8).base64EncodedString() }
 }

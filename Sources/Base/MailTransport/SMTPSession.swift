@@ -95,13 +95,13 @@ package final class SMTPSession {
             if answer.code == 334 { answer = try command("") }
         case .password(let user, let password) where offered.contains("LOGIN"):
             answer = try command("AUTH LOGIN")
-            for text in [user, password] where answer.code == 334 { answer = try command(text.base64) }
+            for text in [user, password] where answer.code == 334 { answer = try command(Base64.encode(text: text)) }
         case .password(let user, let password) where offered.contains("CRAM-MD5"):
             answer = try command("AUTH CRAM-MD5")
-            if answer.code == 334, let challenge = Data(base64Encoded: answer.text),
-                let signature = Digest.signature(of: Array(challenge), key: Array(password.utf8), by: "md5")
+            if answer.code == 334, let challenge = Base64.decode(padded: answer.text),
+                let signature = Digest.signature(of: challenge, key: Array(password.utf8), by: "md5")
             {
-                answer = try command("\(user) \(Digest.hexadecimal(signature))".base64)
+                answer = try command(Base64.encode(text: "\(user) \(Digest.hexadecimal(signature))"))
             }
         default:
             let text = "\(server) does not offer the login \(login.sasl.mechanism), only "

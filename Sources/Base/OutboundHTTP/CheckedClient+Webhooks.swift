@@ -12,7 +12,7 @@ extension CheckedClient {
         let signature = Digest.signature(of: Array("\(id).\(timestamp).".utf8) + event, key: key)
         let own = [
             ("Content-Type", "application/cloudevents+json"), ("webhook-id", id), ("webhook-timestamp", "\(timestamp)"),
-            ("webhook-signature", "v1,\(Data(signature).base64EncodedString())"),
+            ("webhook-signature", "v1,\(Base64.encode(signature))"),
         ]
         do {
             try await notify(event, headers: own + headers)

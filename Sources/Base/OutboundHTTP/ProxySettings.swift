@@ -1,3 +1,4 @@
+import Basics
 import Foundation
 import Synchronization
 
@@ -21,7 +22,7 @@ package struct ProxySettings: Sendable {
             (host, port) = (target.host, target.port)
             login = end.map { end in
                 let written = String(rest[..<end]) + (rest[..<end].contains(":") ? "" : ":")
-                return "Basic " + Data((written.removingPercentEncoding ?? written).utf8).base64EncodedString()
+                return "Basic " + Base64.encode(text: written.removingPercentEncoding ?? written)
             }
         }
 

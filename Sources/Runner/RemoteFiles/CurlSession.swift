@@ -1,3 +1,4 @@
+import Basics
 import CCurl
 import Foundation
 import JobKit
@@ -37,7 +38,7 @@ final class CurlSession: RemoteSession, @unchecked Sendable {
         self.handle = handle
         try super.init(server, context)
         if let user = server.settings["user"], let password = server.secrets["password"] {
-            attempt.hide(Data("\(user):\(password)".utf8).base64EncodedString())
+            attempt.hide(Base64.encode(text: "\(user):\(password)"))
         }
     }
 

@@ -1,5 +1,5 @@
+import Basics
 import CommandLineClient
-import Foundation
 import JSON
 import JobKit
 import JobSchema
@@ -264,7 +264,7 @@ struct LeasedWork: JobWork {
     /// - Returns: false if it has to be sent again.
     private func sendPiece(of job: ActivatedJob, _ attempt: Attempt, isLast: Bool) async -> Bool {
         guard let piece = attempt.unsentPiece(isLast: isLast) else { return true }
-        var body = JSONFields(texts: ["frames": Data(piece.frames).base64EncodedString()])
+        var body = JSONFields(texts: ["frames": Base64.encode(piece.frames)])
         (body["offset"], body["length"]) = (.integer(piece.offset), .integer(piece.length))
         guard let response = await self.deliver(.holding(job, "whole-log", body)) else { return false }
         attempt.forgetPiece()

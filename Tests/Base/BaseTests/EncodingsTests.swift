@@ -14,6 +14,17 @@ import Testing
         #expect(PercentEncoding.decode(text[...].utf8) == decoded)
     }
 
+    @Test func `padded Base64 has only the standard alphabet, and no padding is missing`() {
+        for (text, encoded) in [("", ""), ("f", "Zg=="), ("fo", "Zm8="), ("foo", "Zm9v"), ("foob", "Zm9vYg==")] {
+            #expect(Base64.encode(text: text) == encoded)
+            #expect(Base64.decode(padded: encoded) == Array(text.utf8))
+        }
+        #expect(Base64.decode(padded: "+/8==") == [0xFB, 0xFF])
+        for text in ["Zg", "Zg=", "Z===", "=", "====", "-_8=", "Zg==\n", "Zm 9v", "Zg==Zg=="] {
+            #expect(Base64.decode(padded: text) == nil, "\(text)")
+        }
+    }
+
     @Test func `the Base64 of URLs has its own alphabet and no padding`() {
         #expect(Base64.encode(url: [0xFB, 0xFF]) == "-_8")
         #expect(Base64.decode(url: "-_8") == [0xFB, 0xFF])

@@ -2,37 +2,48 @@
 package enum Base64 {
     package static let alphabet = Array("ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/".utf8)
 
-    package static func encode(_ bytes: [UInt8]) -> String {
-        var text: [UInt8] = []
-        text.reserveCapacity((bytes.count + 2) / 3 * 4)
-        for start in stride(from: 0, to: bytes.count, by: 3) {
-            let group = bytes[start..<min(start + 3, bytes.count)]
-            var bits: UInt32 = 0
-            for (position, byte) in group.enumerated() { bits |= UInt32(byte) << (16 - 8 * position) }
-            for position in 0..<4 {
-                let isPadding = position > group.count
-                text.append(isPadding ? UInt8(ascii: "=") : Self.alphabet[Int(bits >> (18 - 6 * position) & 63)])
-            }
-        }
-        return String(decoding: text, as: UTF8.self)
+    private static let padding = UInt8(ascii: "=")
+
+    /// The value of each byte as a digit of the standard alphabet; 255 for one that is none.
+    private static let standardValues = (0...UInt8.max).map { UInt8(Self.alphabet.firstIndex(of: $0) ?? 255) }
+
+    private static let valuesOfBothAlphabets = (0...UInt8.max).map { byte -> UInt8 in
+        byte == UInt8(ascii: "-") ? 62 : byte == UInt8(ascii: "_") ? 63 : Self.standardValues[Int(byte)]
     }
 
-    package static func decode(_ text: String) -> [UInt8]? {
-        var digits = Array(text.utf8)
-        while digits.last == UInt8(ascii: "="), digits.count % 4 == 0 || digits.count % 4 == 3 { digits.removeLast() }
-        guard digits.count % 4 != 1 else { return nil }
-        var bytes: [UInt8] = []
-        var bits: UInt32 = 0
-        var bitCount = 0
-        for digit in digits {
-            guard let value = Self.value(digit) else { return nil }
-            bits = (bits << 6 | value) & 0xFFFF
-            bitCount += 6
-            guard bitCount >= 8 else { continue }
-            bitCount -= 8
-            bytes.append(UInt8(truncatingIfNeeded: bits >> bitCount))
+    package static func encode(_ bytes: [UInt8]) -> String {
+        let (alphabet, size) = (Self.alphabet, (bytes.count + 2) / 3 * 4)
+        return String(unsafeUninitializedCapacity: size) { text in
+            var (start, end) = (0, 0)
+            while end < size {
+                let left = bytes.count - start
+                var bits = Int(bytes[start]) << 16
+                if left > 1 { bits |= Int(bytes[start + 1]) << 8 }
+                if left > 2 { bits |= Int(bytes[start + 2]) }
+                text[end] = alphabet[bits >> 18]
+                text[end + 1] = alphabet[bits >> 12 & 63]
+                text[end + 2] = left > 1 ? alphabet[bits >> 6 & 63] : Self.padding
+                text[end + 3] = left > 2 ? alphabet[bits & 63] : Self.padding
+                (start, end) = (start + 3, end + 4)
+            }
+            return size
         }
-        return bytes
+    }
+
+    package static func encode(text: String) -> String { Self.encode(Array(text.utf8)) }
+
+    package static func decode(_ text: String) -> [UInt8]? {
+        var digits = Array(text.utf8)[...]
+        while digits.last == Self.padding, digits.count % 4 == 0 || digits.count % 4 == 3 { digits.removeLast() }
+        return Self.decode(digits, values: Self.valuesOfBothAlphabets)
+    }
+
+    /// Reads only the standard alphabet. Padding must not be missing, but there may be too much of it.
+    package static func decode(padded text: String) -> [UInt8]? {
+        var digits = Array(text.utf8)[...]
+        while digits.count > 1, digits.last == Self.padding { digits.removeLast() }
+        guard text.utf8.count >= (digits.count + 3) / 4 * 4 else { return nil }
+        return Self.decode(digits, values: Self.standardValues)
     }
 
     /// In the alphabet for URLs, without padding (RFC 7515, section 2).
@@ -45,14 +56,26 @@ package enum Base64 {
         text.utf8.contains { "+/=".utf8.contains($0) } ? nil : Self.decode(String(text))
     }
 
-    private static func value(_ digit: UInt8) -> UInt32? {
-        switch digit {
-        case UInt8(ascii: "A")...UInt8(ascii: "Z"): UInt32(digit - UInt8(ascii: "A"))
-        case UInt8(ascii: "a")...UInt8(ascii: "z"): UInt32(digit - UInt8(ascii: "a")) + 26
-        case UInt8(ascii: "0")...UInt8(ascii: "9"): UInt32(digit - UInt8(ascii: "0")) + 52
-        case UInt8(ascii: "+"), UInt8(ascii: "-"): 62
-        case UInt8(ascii: "/"), UInt8(ascii: "_"): 63
-        default: nil
+    private static func decode(_ digits: ArraySlice<UInt8>, values: [UInt8]) -> [UInt8]? {
+        guard digits.count % 4 != 1 else { return nil }
+        var seen: UInt8 = 0
+        let bytes = digits.withUnsafeBufferPointer { digits in
+            [UInt8](unsafeUninitializedCapacity: (digits.count + 3) / 4 * 3) { bytes, count in
+                var (start, end) = (0, 0)
+                while start < digits.count {
+                    let left = digits.count - start
+                    let (first, second) = (values[Int(digits[start])], values[Int(digits[start + 1])])
+                    let third = left > 2 ? values[Int(digits[start + 2])] : 0
+                    let fourth = left > 3 ? values[Int(digits[start + 3])] : 0
+                    seen |= first | second | third | fourth
+                    bytes[end] = first << 2 | second >> 4
+                    bytes[end + 1] = second << 4 | third >> 2
+                    bytes[end + 2] = third << 6 | fourth
+                    (start, end) = (start + 4, end + 3)
+                }
+                count = digits.count * 3 / 4
+            }
         }
+        return seen < 64 ? bytes : nil
     }
 }

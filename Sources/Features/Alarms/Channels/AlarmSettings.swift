@@ -1,4 +1,5 @@
 package import Alarms
+import Basics
 import Foundation
 import JSON
 import MailTransport
@@ -165,8 +166,8 @@ package struct AlarmSettings: Sendable {
 
     private static func signingKey(_ value: JSONValue) -> [UInt8]? {
         guard let text = value.line(), text.hasPrefix("whsec_"),
-            let key = Data(base64Encoded: String(text.dropFirst(6)))
+            let key = Base64.decode(padded: String(text.dropFirst(6)))
         else { return nil }
-        return (24...64).contains(key.count) ? Array(key) : nil
+        return (24...64).contains(key.count) ? key : nil
     }
 }

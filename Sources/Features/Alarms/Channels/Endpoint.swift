@@ -1,4 +1,4 @@
-import Foundation
+import Basics
 import OutboundHTTP
 
 /// A server that notifications are sent to.
@@ -22,7 +22,7 @@ struct Endpoint: Sendable {
     ) async throws {
         guard let target = WebTarget(url) else { throw ChannelFailure("'url' must be like https://HOST:PORT/PATH") }
         let login = (user ?? target.login?.user).map { "\($0):\(password ?? target.login?.password ?? "")" }
-        let headers = login.map { [("Authorization", "Basic \(Data($0.utf8).base64EncodedString())")] } ?? []
+        let headers = login.map { [("Authorization", "Basic \(Base64.encode(text: $0))")] } ?? []
         try await CheckedClient.with(target, rules: rules(allowing: networks), timeout: .seconds(timeoutSeconds)) {
             try await request($0, headers)
         }

@@ -28,7 +28,7 @@ package struct FoundObject: Sendable {
 
     /// Nil if the content is in chunks.
     package var inlineBytes: [UInt8]? {
-        self.text("value").map { Array($0.utf8) } ?? self.text("encoded").flatMap(Base64.decode)
+        self.text("value").map { Array($0.utf8) } ?? self.text("encoded").flatMap(Base64.decode(_:))
     }
 }
 

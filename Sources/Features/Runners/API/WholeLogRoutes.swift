@@ -1,5 +1,4 @@
 import Basics
-import Foundation
 import Gateway
 import HTTPAPI
 import ProcessEngine
@@ -75,11 +74,11 @@ enum WholeLogRoutes {
         (place.processID, place.elementID, place.tenantID) = (claim.processID, claim.elementID, claim.tenantID)
         place.offset = try body.requiredInteger("offset", in: positions)
         let length = try body.requiredInteger("length", in: positions)
-        guard let frames = Data(base64Encoded: try body.requiredString("frames")) else {
+        guard let frames = Base64.decode(padded: try body.requiredString("frames")) else {
             throw Problem.invalid("'frames' is not valid Base64")
         }
         do {
-            try await gateway(call).append(Array(frames), at: place, length: length)
+            try await gateway(call).append(frames, at: place, length: length)
         } catch let refusal as JobLogRefusal {
             throw Problem(status: 409, title: "INVALID_STATE", detail: refusal.reason)
         }

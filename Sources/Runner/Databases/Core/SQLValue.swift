@@ -1,4 +1,4 @@
-import Foundation
+import Basics
 package import JSON
 
 /// A value of a column or a parameter. Numbers and times keep the database's digits, so nothing is rounded on the way.
@@ -29,7 +29,7 @@ package enum SQLValue: Sendable {
         case .null: nil
         case .boolean(let flag): flag ? "true" : "false"
         case .integer(let number): String(number)
-        case .blob(let bytes): Data(bytes).base64EncodedString()
+        case .blob(let bytes): Base64.encode(bytes)
         case .number(let text), .text(let text), .date(let text), .time(let text), .timestamp(let text),
             .json(let text):
             text
@@ -82,8 +82,8 @@ package enum SQLValue: Sendable {
     }
 
     package init?(base64 text: String) {
-        guard let data = Data(base64Encoded: text) else { return nil }
-        self = .blob(Array(data))
+        guard let bytes = Base64.decode(padded: text) else { return nil }
+        self = .blob(bytes)
     }
 
     /// The number that up to eight bytes spell, the highest first.

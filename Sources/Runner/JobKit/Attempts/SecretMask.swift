@@ -1,5 +1,4 @@
 import Basics
-import Foundation
 package import JSON
 
 /// Puts `***` in place of secrets. It guards against accidents: a job that wants to show a secret can disguise it.
@@ -42,10 +41,10 @@ package struct SecretMask: Sendable {
     private static func encodings(of bytes: [UInt8]) -> [String] {
         guard bytes.count >= shortest else { return [] }
         let parts = (0..<3).map { offset in
-            let text = Data([UInt8](repeating: 0, count: offset) + bytes).base64EncodedString()
+            let text = Base64.encode([UInt8](repeating: 0, count: offset) + bytes)
             return String(text.prefix((offset + bytes.count) * 4 / 3).dropFirst((offset * 4 + 2) / 3))
         }
-        let base64 = [Data(bytes).base64EncodedString()] + parts.filter { $0.utf8.count >= 8 }
+        let base64 = [Base64.encode(bytes)] + parts.filter { $0.utf8.count >= 8 }
         let hexadecimal = Digest.hexadecimal(bytes)
         return base64 + base64.map { String($0.map { $0 == "+" ? "-" : $0 == "/" ? "_" : $0 }) }
             + (hexadecimal.utf8.count >= distinctiveBytes ? [hexadecimal, hexadecimal.uppercased()] : [])

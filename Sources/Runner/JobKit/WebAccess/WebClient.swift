@@ -191,7 +191,7 @@ package final class WebClient: JobResource {
     }
 
     private static func basic(_ user: String, _ password: String, _ attempt: Attempt) -> (String, String) {
-        let credentials = Data("\(user):\(password)".utf8).base64EncodedString()
+        let credentials = Base64.encode(text: "\(user):\(password)")
         attempt.hide(credentials)
         return ("Authorization", "Basic \(credentials)")
     }

@@ -1,7 +1,6 @@
 import Basics
 import CommandLineClient
 import ConnectorKit
-import Foundation
 import JSON
 import JobKit
 import ProcessKit
@@ -28,7 +27,7 @@ struct IntrinsicFunctions {
     /// Replaces each reference to a document with its content in Base64.
     mutating func inliningDocuments(in value: JSONValue) async throws -> JSONValue {
         if let document = Document(value) {
-            return .string(Data(try await content(of: document)).base64EncodedString())
+            return .string(Base64.encode(try await content(of: document)))
         }
         var children: [JSONValue] = []
         for child in value.children { children.append(try await inliningDocuments(in: child)) }
@@ -44,7 +43,7 @@ struct IntrinsicFunctions {
             throw JobFailure.invalid("The 'params' of \(quoted(name)) have a value that it does not take. Remove it")
         }
         if name == "base64", let text = first.stringValue {
-            let encoded = Data(text.utf8).base64EncodedString()
+            let encoded = Base64.encode(text: text)
             if context.attempt.secrets.masked(text) != text { context.attempt.hide(encoded) }
             return .string(encoded)
         }

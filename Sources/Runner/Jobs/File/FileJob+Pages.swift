@@ -1,6 +1,5 @@
 import Basics
 import FEEL
-import Foundation
 import Glibc
 import JSON
 import JobKit
@@ -94,7 +93,7 @@ extension FileJob {
             let marks: [UInt8] = names[start..<end].flatMap(Self.mark)
             return JSONValue(members: [
                 "before": .count(start), "first": .string(names[start]), "last": .string(names[end - 1]),
-                "marks": .string(Data(marks).base64EncodedString()),
+                "marks": .string(Base64.encode(marks)),
             ])
         }
         return JSONValue(members: ["count": .count(names.count), "pages": .array(pages)])
@@ -105,10 +104,9 @@ extension FileJob {
     /// Nil for a page that has none, which stands for its whole range.
     private static func marks(of page: JobArguments) throws -> Set<[UInt8]>? {
         guard let text = try page.text("marks") else { return nil }
-        guard let data = Data(base64Encoded: text), data.count.isMultiple(of: markBytes) else {
+        guard let bytes = Base64.decode(padded: text), bytes.count.isMultiple(of: markBytes) else {
             throw page.mismatch("marks", expected: "the marks of a page")
         }
-        let bytes = [UInt8](data)
         return Set(stride(from: 0, to: bytes.count, by: markBytes).map { Array(bytes[$0..<$0 + markBytes]) })
     }
 }

@@ -1,3 +1,4 @@
+import Basics
 import FEEL
 import Foundation
 import Glibc
@@ -79,7 +80,7 @@ struct FileJob {
             switch format {
             case "text": .decoded(bytes)
             case "lines": .lines(bytes)
-            case "base64": .string(Data(bytes).base64EncodedString())
+            case "base64": .string(Base64.encode(bytes))
             default: try JobContent.json(bytes[...])
             }
         return Self.result(file.path, bytes: file.size, ["content": content])
@@ -90,8 +91,8 @@ struct FileJob {
         let isText = try with.word("format") == "text"
         if isText {
             bytes = try TextEncoder(with.text("encoding") ?? "UTF-8").encode(bytes, isLast: true)
-        } else if let data = Data(base64Encoded: Data(bytes)) {
-            bytes = Array(data)
+        } else if let decoded = Base64.decode(padded: String(decoding: bytes, as: UTF8.self)) {
+            bytes = decoded
         } else {
             throw JobFailure.badContent("'with.content' is not valid Base64")
         }

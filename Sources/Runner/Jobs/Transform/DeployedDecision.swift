@@ -1,6 +1,6 @@
+import Basics
 import CommandLineClient
 import DMN
-import Foundation
 import JSON
 import JobKit
 
@@ -49,7 +49,7 @@ struct DeployedDecision: Sendable {
         )
         let request = APIRequest(.get, "decisions", key, "imports", root: APIRequest.ownRoot, about: about)
         for item in try await cluster.send(request).member("items")?.arrayValue ?? [] {
-            let bytes = Data(base64Encoded: item.text("content")).map { Array($0) } ?? []
+            let bytes = Base64.decode(padded: item.text("content")) ?? []
             decision.imports.append(DMNFile(name: item.text("resourceName"), bytes: bytes))
         }
         return decision

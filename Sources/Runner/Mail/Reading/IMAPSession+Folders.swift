@@ -1,4 +1,4 @@
-import Foundation
+import Basics
 import JobKit
 import MailTransport
 
@@ -71,11 +71,11 @@ extension IMAPSession {
 
     /// Quoted, and in the modified UTF-7 of RFC 3501, section 5.1.3.
     private static func name(_ folder: String) -> String {
-        var (text, waiting) = ("", Data())
+        var (text, waiting) = ("", [UInt8]())
         func flush() {
             guard !waiting.isEmpty else { return }
-            text += "&" + waiting.base64EncodedString().replacing("/", with: ",").filter { $0 != "=" } + "-"
-            waiting = Data()
+            text += "&" + Base64.encode(waiting).replacing("/", with: ",").filter { $0 != "=" } + "-"
+            waiting = []
         }
         for unit in folder.utf16 {
             guard (32..<127).contains(unit) else {

@@ -1,5 +1,4 @@
 import Basics
-import Foundation
 import JSON
 
 /// Those who got a mail in earlier attempts. A checkpoint is too small for the addresses, so it has their hashes.
@@ -24,5 +23,5 @@ struct ServedRecipients: Sendable {
         return JSONValue(members: ["width": .int(Int64(width)), "served": .string(served)])
     }
 
-    private static func hash(_ address: String) -> String { Data(Digest.of(Array(address.utf8))).base64EncodedString() }
+    private static func hash(_ address: String) -> String { Base64.encode(Digest.of(Array(address.utf8))) }
 }

@@ -1,5 +1,5 @@
+import Basics
 import CommandLineClient
-import Foundation
 import JSON
 import JobKit
 import JobSchema
@@ -63,11 +63,11 @@ extension JobArguments {
     /// Bytes in Base64.
     func bytes(_ name: String) throws -> [UInt8]? {
         guard let text = try text(name) else { return nil }
-        guard let data = Data(base64Encoded: text) else { throw mismatch(name, expected: "Base64") }
-        return Array(data)
+        guard let bytes = Base64.decode(padded: text) else { throw mismatch(name, expected: "Base64") }
+        return bytes
     }
 }
 
 extension JSONValue {
-    static func base64(_ bytes: [UInt8]) -> JSONValue { .string(Data(bytes).base64EncodedString()) }
+    static func base64(_ bytes: [UInt8]) -> JSONValue { .string(Base64.encode(bytes)) }
 }

@@ -1,5 +1,5 @@
+import Basics
 import COpenSSL
-import Foundation
 import JobSchema
 
 /// Somebody whose Ed25519 signature a node accepts. It covers `plugin.json`, which lists the hashes of all other files.
@@ -50,7 +50,7 @@ package struct Publisher: Sendable {
                 && EVP_DigestSign(context, &signature, &count, bytes, bytes.count) == 1
         }
         guard isSigned else { throw PluginError("OpenSSL cannot sign with this key") }
-        return Array(Data(signature).base64EncodedString().utf8) + [10]
+        return Array(Base64.encode(signature).utf8) + [10]
     }
 
     fileprivate func hasSigned(_ bytes: [UInt8], _ signature: [UInt8]) throws -> Bool {
@@ -68,7 +68,9 @@ extension PluginPackage {
         guard let text = files[Self.signatureName], manifest.files != nil else {
             throw PluginError("The plug-in is not signed, and this node requires that. Get a signed package")
         }
-        let signature = Array(Data(base64Encoded: Data(text), options: .ignoreUnknownCharacters) ?? Data())
+        // Tools break the signature into lines.
+        let digits = text.filter { Base64.alphabet.contains($0) || $0 == UInt8(ascii: "=") }
+        let signature = Base64.decode(padded: String(decoding: digits, as: UTF8.self)) ?? []
         let bytes = files[PluginManifest.fileName] ?? []
         guard let publisher = try publishers.first(where: { try $0.hasSigned(bytes, signature) }) else {
             throw PluginError(

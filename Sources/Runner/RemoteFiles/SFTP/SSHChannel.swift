@@ -1,5 +1,5 @@
+import Basics
 import CSSH
-import Foundation
 import JobKit
 import Synchronization
 
@@ -98,7 +98,7 @@ final class SSHChannel: ReusableSession {
         guard let type = cssh_host_key(handle, &hash) else {
             throw session.failure("NETWORK", purpose, "the server has shown no host key")
         }
-        return (String(cString: type), "SHA256:\(Data(hash).base64EncodedString().prefix { $0 != "=" })")
+        return (String(cString: type), "SHA256:\(Base64.encode(hash).prefix { $0 != "=" })")
     }
 
     // MARK: Calling libssh

@@ -68,7 +68,7 @@ struct BrokerMessages {
     ///
     /// - Throws: a rejection if the body does not fit the format.
     func readable(_ given: JSONObject) throws(Rejection) -> JSONObject {
-        guard format != "binary", let bytes = given["bodyBase64"]?.stringValue.flatMap(Base64.decode) else {
+        guard format != "binary", let bytes = given["bodyBase64"]?.stringValue.flatMap(Base64.decode(_:)) else {
             return markingAbsentBody(of: given)
         }
         var event = given
