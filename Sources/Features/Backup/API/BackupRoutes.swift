@@ -1,20 +1,13 @@
 import Basics
+import ClusterAdminFeature
 import Gateway
 import HTTPAPI
-import JSON
 import Node
 import StateMachine
 
 /// Taking a backup and watching it. A request carries no path: only the server's options say where it writes.
 enum BackupRoutes {
     static let path = "/thalweg/v1/backups"
-    private static let statusShape: Shape = [
-        "directory": .text, "requested started finished copiedBytes": .integer,
-        "keyId failure archiveFailure verifiedBackup verificationFailure": .text.orNull,
-        "archivedUntil verifiedUntil verifiedAt": .date.orNull, "restoreMilliseconds": .integer.orNull,
-        "missingObjects": [.text], "items": [["name": .text, "time": .date, "bytes": .integer]],
-        "areGone": .boolean, "otherHistories": [["backup": .text, "until": .date]],
-    ]
 
     static let routes: [Route] = [
         Route(
@@ -23,8 +16,8 @@ enum BackupRoutes {
             "Have this node take a backup",
             needs: .cluster(Permission("BACKUP", "CREATE")),
             audit: .cluster.action("CREATE"),
-            takes: ["anew?": .boolean],
-            gives: statusShape,
+            takes: BackupOrder.shape,
+            gives: BackupStatusMessage.shape,
             note: "409 without `--backup-dir`, or while the node is held",
             handler: request
         ),
@@ -33,7 +26,7 @@ enum BackupRoutes {
             path,
             "List this node's backups",
             needs: .cluster(Permission("BACKUP", "READ")),
-            gives: statusShape,
+            gives: BackupStatusMessage.shape,
             handler: show
         ),
         Route(
@@ -43,7 +36,7 @@ enum BackupRoutes {
             needs: .administrator,
             audit: .cluster.action("UPDATE"),
             takes: [:],
-            gives: ["abandoned failures": [.text]],
+            gives: AbandonedHistories.shape,
             handler: keepHistory
         ),
     ]
@@ -53,17 +46,12 @@ enum BackupRoutes {
         _ = try call.object(isRequired: false)
         guard let histories = call.services[HistoryService.self] else { throw Problem.unsupported("Keeping a history") }
         let (abandoned, failures) = await histories.keepOwn()
-        var writer = JSONWriter()
-        writer.beginObject()
-        writer.array("abandoned", abandoned) { writer, path in writer.string(path) }
-        writer.array("failures", failures) { writer, text in writer.string(text) }
-        writer.endObject()
-        return .json(writer)
+        return .message(AbandonedHistories(abandoned: abandoned, failures: failures))
     }
 
     @Sendable
     private static func request(_ call: Call) async throws -> Response {
-        let isAnew = try call.object(isRequired: false).bool("anew") ?? false
+        let isAnew = try call.message(BackupOrder.self, isRequired: false).isAnew
         if let reason = await call.services[HoldService.self]?.hold.obstacle() {
             throw Problem(status: 409, title: "INVALID_STATE", detail: reason)
         }
@@ -80,40 +68,24 @@ enum BackupRoutes {
                 detail: "This server takes no backups. Run 'thalweg backup enable', or start it with --backup-dir"
             )
         }
-        var writer = JSONWriter()
-        writer.beginObject()
-        writer.member("directory", status.directory)
-        writer.optionalMember("keyId", status.keyID)
-        writer.member("requested", status.requested)
-        writer.member("started", status.started)
-        writer.member("finished", status.finished)
-        writer.member("copiedBytes", status.copiedBytes)
-        writer.array("missingObjects", status.omitted) { writer, name in writer.string(name) }
-        writer.optionalMember("failure", status.failure)
-        writer.optionalMember("archivedUntil", status.archivedUntil.map { DateTime.text($0.rawValue) })
-        writer.optionalMember("archiveFailure", status.archiveFailure)
-        writer.optionalMember("verifiedBackup", status.verification?.backup)
-        writer.optionalMember("verifiedUntil", status.verification.map { DateTime.text($0.until.rawValue) })
-        writer.optionalMember("verifiedAt", status.verification.map { DateTime.text($0.time.rawValue) })
-        writer.key("restoreMilliseconds")
-        if let duration = status.verification?.milliseconds { writer.int(duration) } else { writer.null() }
-        writer.optionalMember("verificationFailure", status.verificationFailure)
-        writer.member("areGone", status.areGone)
-        writer.objects("otherHistories", status.otherHistories) { writer, other in
-            writer.member("backup", other.backup)
-            writer.member("until", DateTime.text(other.until.rawValue))
+        var message = BackupStatusMessage()
+        (message.directory, message.keyID) = (status.directory, status.keyID)
+        (message.requested, message.started, message.finished) = (status.requested, status.started, status.finished)
+        message.copiedBytes = status.copiedBytes
+        message.missingObjects = status.omitted
+        message.failure = status.failure
+        message.archivedUntil = status.archivedUntil?.rawValue
+        message.archiveFailure = status.archiveFailure
+        message.verifiedBackup = status.verification?.backup
+        message.verifiedUntil = status.verification?.until.rawValue
+        message.verifiedAt = status.verification?.time.rawValue
+        message.restoreMilliseconds = status.verification?.milliseconds
+        message.verificationFailure = status.verificationFailure
+        message.areGone = status.areGone
+        message.otherHistories = status.otherHistories.map { OtherHistoryItem($0.backup, until: $0.until.rawValue) }
+        message.items = status.backups.map {
+            BackupItem($0.name, time: DateTime.text($0.time.rawValue), bytes: $0.byteCount)
         }
-        writer.key("items")
-        writer.beginArray()
-        for backup in status.backups {
-            writer.beginObject()
-            writer.member("name", backup.name)
-            writer.member("time", DateTime.text(backup.time.rawValue))
-            writer.member("bytes", backup.byteCount)
-            writer.endObject()
-        }
-        writer.endArray()
-        writer.endObject()
-        return .json(writer)
+        return .message(message)
     }
 }

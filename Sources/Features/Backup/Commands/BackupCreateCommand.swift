@@ -2,7 +2,6 @@ import ClusterAdminFeature
 import CommandLineClient
 import CommandParsing
 import JSON
-import ProcessKit
 
 struct BackupCreateCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
@@ -27,11 +26,12 @@ struct BackupCreateCommand: AsyncParsableCommand {
     func run() async throws {
         try await common.perform { session in
             let backup = try await session.takeBackup(on: session.connection, isAnew: anew)
-            let notes = (backup["missingObjects"].arrayValue ?? []).compactMap(\.stringValue).map {
+            let notes = backup.missingObjects.map {
                 "without the content of \(TerminalText.sanitized($0)), which only the old main site has"
             }
-            try session.show(backup) {
-                ["backed up \(backup.mebibytes("bytes")) MiB to \(TerminalText.sanitized(backup.text("path")))"] + notes
+            try session.show(JSONValue(backup)) {
+                ["backed up \(TerminalText.mebibytes(backup.bytes)) MiB to \(TerminalText.sanitized(backup.path))"]
+                    + notes
             }
         }
     }

@@ -5,7 +5,6 @@ import CommandParsing
 import DrillsFeature
 import FileStores
 import JSON
-import ProcessKit
 import SettingsFeature
 
 struct BackupEnableCommand: AsyncParsableCommand {
@@ -37,24 +36,25 @@ struct BackupEnableCommand: AsyncParsableCommand {
 
     func run() async throws {
         try await common.perform { session in
-            let settings = try await session.settings(.get, nil)["items"].arrayValue ?? []
-            try checkOverrides(of: settings.first { $0.text("name") == "backup-dir" })
-            let hasCredentials = settings.contains { $0.text("name") == Self.credentials && !$0.text("value").isEmpty }
+            let settings = try await session.settings(.get, nil).read(as: SettingsOverview.self).items
+            try checkOverrides(of: settings.first { $0.name == "backup-dir" })
+            let hasCredentials = settings.contains { $0.name == Self.credentials && !($0.value ?? "").isEmpty }
             let change = try change(hasCredentials: hasCredentials)
             let warnings = try await tryOut(change, session)
             let turns = await RestartInTurn(session, restartOptions, isNodesOnly: true)
             let (_, lines) = try await session.setSettings(change, names: ["backup-dir"], restarting: turns)
             let backup = try await firstBackup(session)
-            var result = backup.objectValue ?? JSONObject()
-            result.set("warnings", .array(warnings.map { .string($0) }))
-            try session.show(.object(result)) {
-                let path = TerminalText.sanitized(backup.text("path"))
-                return lines.dropFirst() + ["backups are on: backed up \(backup.mebibytes("bytes")) MiB to \(path)"]
+            var result = JSONFields(backup)
+            result["warnings"] = .array(warnings.map { .string($0) })
+            try session.show(result.value) {
+                let path = TerminalText.sanitized(backup.path)
+                let size = TerminalText.mebibytes(backup.bytes)
+                return lines.dropFirst() + ["backups are on: backed up \(size) MiB to \(path)"]
             }
         }
     }
 
-    private func change(hasCredentials: Bool) throws -> JSONValue {
+    private func change(hasCredentials: Bool) throws -> SettingsEdit {
         var values = [("backup-dir", location)]
         do {
             if location.hasPrefix("s3://"), let credentials = try StoreCredentials(ofEnvironmentFor: .backup) {
@@ -63,30 +63,29 @@ struct BackupEnableCommand: AsyncParsableCommand {
         } catch {
             throw ClientFailure.usage("\(error)")
         }
-        return JSONValue(members: [
-            "set": .array(values.map { JSONFields(texts: ["name": $0, "value": $1]).value }),
-            "unset": .array(hasCredentials && !location.hasPrefix("s3://") ? [.string(Self.credentials)] : []),
-        ])
+        var edit = SettingsEdit()
+        edit.set = values.map { SettingAssignment($0, to: $1) }
+        edit.unset = hasCredentials && !location.hasPrefix("s3://") ? [Self.credentials] : []
+        return edit
     }
 
-    private func checkOverrides(of item: JSONValue?) throws {
-        let others = (item?["nodes"].arrayValue ?? []).filter { $0.text("value") != location }
-        guard let node = others.first(where: { ["commandLine", "site"].contains($0.text("source")) }) else { return }
+    private func checkOverrides(of item: ListedSetting?) throws {
+        let others = (item?.nodes ?? []).filter { ($0.value ?? "") != location }
+        guard let node = others.first(where: { ["commandLine", "site"].contains($0.source) }) else { return }
         let remedy =
-            node.text("source") == "site"
+            node.source == "site"
             ? "Remove its site's setting with 'thalweg settings unset backup-dir --site NAME'"
             : "Remove --backup-dir from its command line, or from THALWEG_OPTIONS, and restart it"
         throw ClientFailure.refused(
-            "node \(node.digits("nodeId")) would keep its backups in \(node.text("value")), so nothing was changed. "
-                + remedy
+            "node \(node.nodeID) would keep its backups in \(node.value ?? ""), so nothing was changed. \(remedy)"
         )
     }
 
     /// - Returns: the nodes' warnings.
-    private func tryOut(_ change: JSONValue, _ session: Session) async throws -> [String] {
+    private func tryOut(_ change: SettingsEdit, _ session: Session) async throws -> [String] {
         do {
             let answer = try await session.settings(.post, path: "/settings/check", change)
-            let warnings = (answer["warnings"].arrayValue ?? []).compactMap(\.stringValue)
+            let warnings = answer.read(as: SettingsNotes.self).warnings
             guard let text = warnings.first(where: { $0.contains("the bucket cannot be reached") }) else {
                 return warnings
             }
@@ -97,7 +96,7 @@ struct BackupEnableCommand: AsyncParsableCommand {
         }
     }
 
-    private func firstBackup(_ session: Session) async throws -> JSONValue {
+    private func firstBackup(_ session: Session) async throws -> TakenBackup {
         do {
             return try await session.takeBackup(on: session.connection)
         } catch let failure as ClientFailure {

@@ -1,7 +1,6 @@
 import CommandLineClient
 import CommandParsing
 import JSON
-import ProcessKit
 
 struct KeepHistoryCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
@@ -25,16 +24,13 @@ struct KeepHistoryCommand: AsyncParsableCommand {
             let path = "/backups/keep-history"
             let request = APIRequest(method: .post, root: APIRequest.ownRoot, path: path, subject: "the choice")
             let answer = try await session.connection.send(request)
-            func texts(_ name: String) -> [String] {
-                (answer[name].arrayValue ?? []).compactMap(\.stringValue).map(TerminalText.sanitized)
-            }
+            let histories = answer.read(as: AbandonedHistories.self)
+            let failures = histories.failures.map(TerminalText.sanitized)
             try session.show(answer) {
-                let lines = texts("abandoned").map { "gave up the other history in \($0)" }
-                return lines.isEmpty && texts("failures").isEmpty ? ["no other history is known"] : lines
+                let lines = histories.abandoned.map { "gave up the other history in \(TerminalText.sanitized($0))" }
+                return lines.isEmpty && failures.isEmpty ? ["no other history is known"] : lines
             }
-            guard texts("failures").isEmpty else {
-                throw ClientFailure.refused(texts("failures").joined(separator: "\n"))
-            }
+            guard failures.isEmpty else { throw ClientFailure.refused(failures.joined(separator: "\n")) }
         }
     }
 }

@@ -54,7 +54,8 @@ final class RecoveryOutput: Sendable {
             )
             for item in items {
                 let key = hasKeys ? [item["keyId"].stringValue ?? "-"] : []
-                table.append(["name", "clusterId", "until"].map(item.text) + [item.mebibytes("bytes")] + key)
+                let size = TerminalText.mebibytes(item.member("bytes")?.int64Value ?? 0)
+                table.append(["name", "clusterId", "until"].map(item.text) + [size] + key)
             }
             let renamed = (list["renamed"].arrayValue ?? []).compactMap(\.stringValue).map {
                 "'\($0)' is a renamed backup. It does not expire, and is restored only if you name its folder."

@@ -1,7 +1,6 @@
 import Basics
 import Gateway
 import HTTPAPI
-import JSON
 
 /// How a client finds the other nodes (`docs/internals/networking.md`).
 enum AddressRoutes {
@@ -11,10 +10,7 @@ enum AddressRoutes {
             "/thalweg/v1/cluster/addresses",
             "List where the members serve clients",
             needs: .login,
-            gives: [
-                "clusterId": .text, "nodeId": .integer, "isAuthenticated": .boolean,
-                "items": [["nodeId": .integer, "url": .text.orNull, "isVoter": .boolean]],
-            ],
+            gives: ClientAddressList.shape,
             note: "Empty through a proxy, and for a single server",
             handler: addresses
         ),
@@ -25,7 +21,7 @@ enum AddressRoutes {
             needs: .open,
             isRateLimited: false,
             query: ["clusterId?": .text],
-            gives: ["nodeId": .integer.orNull],
+            gives: MemberIdentity.shape,
             note: "Null if it belongs to another one",
             handler: identity
         ),
@@ -37,22 +33,24 @@ enum AddressRoutes {
         let isProxied = !call.basePath.isEmpty || call.isForwarded
         let members = isProxied ? [] : await call.backend.administration.members().filter { !$0.address.isEmpty }
         let urls = await call.services[ClientDirectory.self]?.urls(of: members) ?? [:]
-        return .object { writer in
-            writer.member("clusterId", status.clusterID)
-            writer.member("nodeId", status.nodeID)
-            writer.member("isAuthenticated", call.caller != nil)
-            writer.objects("items", members) { writer, member in
-                writer.member("nodeId", member.node)
-                writer.optionalMember("url", urls[member.node])
-                writer.member("isVoter", member.role == "voter" || member.replicas?.values.contains("voter") == true)
-            }
+        let items = members.map { member in
+            let isVoter = member.role == "voter" || member.replicas?.values.contains("voter") == true
+            return MemberAddressItem(nodeID: member.node, url: urls[member.node], isVoter: isVoter)
         }
+        return .message(
+            ClientAddressList(
+                clusterID: status.clusterID,
+                nodeID: status.nodeID,
+                isAuthenticated: call.caller != nil,
+                items: items
+            )
+        )
     }
 
     @Sendable
     private static func identity(_ call: Call) async throws -> Response {
         let status = await call.backend.status.clusterStatus()
         let isMember = call.queryValues("clusterId").first == status.clusterID
-        return .json(JSONValue(members: ["nodeId": isMember ? .int(Int64(status.nodeID)) : .null]))
+        return .message(MemberIdentity(nodeID: isMember ? status.nodeID : nil))
     }
 }

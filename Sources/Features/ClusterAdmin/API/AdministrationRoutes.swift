@@ -4,7 +4,6 @@ import Basics
 import FeatureKit
 import Gateway
 import HTTPAPI
-import JSON
 import Node
 import ProcessEngine
 import StateMachine
@@ -14,33 +13,13 @@ enum AdministrationRoutes {
     /// Clients of Camunda 8 read node ids as 32-bit integers.
     static let nodeIDs: ClosedRange<UInt64> = 1...UInt64(Int32.max)
 
-    private static let statusShape: Shape = [
-        "clusterId version state": .text, "nodeId epoch featureLevel supportedFeatureLevel": .integer,
-        "notReadyReason lagReason stateReason": .text.orNull, "heldBackBy": [.integer], "isLevelKept?": .boolean,
-        "hold?": ["cause reason": .text], "verdict": HealthRoutes.verdictShape,
-        "findings": [HealthRoutes.findingShape],
-        "groups": [
-            [
-                "group term commitIndex appliedIndex behind digestIndex confirmedIndex": .integer, "role state": .text,
-                "isHealthy": .boolean, "leader leaderSilenceMilliseconds": .integer.orNull,
-                "digest stateReason": .text.orNull,
-            ]
-        ],
-    ]
-    private static let memberShape: Shape = [
-        "nodeId electionPriority?": .integer, "address role site?": .text, "votesIn? leads": [.integer],
-        "groups": [["group": .integer, "role": .text]], "isConnected": .boolean, "lag": [["group entries": .integer]],
-        "clockOffsetMilliseconds": .integer.orNull, "health?": .words(["healthy", "unknown", "behind", "down"]),
-        "healthReason?": .text, "isStandby?": .boolean,
-    ]
-
     static let routes: [Route] = [
         Route(
             .GET,
             "/thalweg/v1/cluster/status",
             "Get this node's view of each group",
             needs: .monitoring,
-            gives: statusShape,
+            gives: ClusterStatusMessage.shape,
             handler: status
         ),
         Route(
@@ -48,7 +27,7 @@ enum AdministrationRoutes {
             "/thalweg/v1/cluster/members",
             "List the members",
             needs: .monitoring,
-            gives: ["items": [memberShape]],
+            gives: ItemList<ListedClusterMember>.shape,
             handler: members
         ),
         Route(
@@ -56,7 +35,7 @@ enum AdministrationRoutes {
             "/thalweg/v1/cluster/members",
             "Add a node as a learner",
             needs: .cluster(.updateSystem),
-            takes: ["nodeId": .node, "address": .name],
+            takes: NewLearner.shape,
             handler: add
         ),
         Route(
@@ -81,7 +60,7 @@ enum AdministrationRoutes {
             "/thalweg/v1/cluster/transfer-leadership",
             "Hand the leadership over",
             needs: .cluster(.updateSystem),
-            takes: ["nodeId?": .node],
+            takes: LeadershipTransferRequest.shape,
             handler: transferLeadership
         ),
         Route(
@@ -89,7 +68,7 @@ enum AdministrationRoutes {
             "/thalweg/v1/cluster/choose-state",
             "Say whose state is right in a dispute",
             needs: .administrator,
-            takes: ["nodeId": .node],
+            takes: NodeChoice.shape,
             handler: chooseState
         ),
     ]
@@ -101,101 +80,82 @@ enum AdministrationRoutes {
     private static func status(_ call: Call) async throws -> Response {
         let judgement = await call.judgement()
         let status = judgement.facts.status
-        var writer = JSONWriter()
-        writer.beginObject()
-        writer.member("clusterId", status.clusterID)
-        writer.member("epoch", status.epoch)
-        writer.member("nodeId", status.nodeID)
-        writer.member("version", status.version)
-        writer.optionalMember("notReadyReason", judgement.facts.notReadyReason)
-        writer.optionalMember("lagReason", judgement.facts.lagReason)
         let doubt = await call.backend.status.doubt()
-        writer.member("state", doubt == nil ? "sound" : "degraded")
-        writer.optionalMember("stateReason", doubt)
-        if let hold = call.services[HoldService.self]?.hold.standing {
-            writer.member("hold", JSONValue(members: ["cause": .string(hold.cause), "reason": .string(hold.reason)]))
-        }
-        judgement.write(to: &writer)
-        writer.member("featureLevel", status.featureLevel)
-        writer.member("supportedFeatureLevel", status.supportedFeatureLevel)
-        if status.isLevelKept { writer.member("isLevelKept", true) }
-        writer.array("heldBackBy", status.heldBackBy) { writer, node in writer.int(node) }
-        writer.objects("groups", status.groups) { writer, group in
-            writer.member("group", group.group.rawValue)
-            if let leader = group.leader { writer.member("leader", leader) } else { writer.nullMember("leader") }
-            writer.member("role", group.role)
-            writer.member("isHealthy", group.isHealthy)
-            writer.member("term", group.term.rawValue)
-            writer.member("commitIndex", group.commitIndex.rawValue)
-            writer.member("appliedIndex", group.appliedIndex.rawValue)
-            writer.member("behind", group.behind)
-            if let silence = group.leaderSilenceMilliseconds {
-                writer.member("leaderSilenceMilliseconds", silence)
-            } else {
-                writer.nullMember("leaderSilenceMilliseconds")
-            }
-            writer.optionalMember("digest", group.digest)
-            writer.member("digestIndex", group.digestIndex.rawValue)
-            writer.member("state", group.state.rawValue)
-            writer.optionalMember("stateReason", group.stateReason)
-            writer.member("confirmedIndex", group.confirmedIndex.rawValue)
-        }
-        writer.endObject()
-        return .json(writer)
+        let hold = call.services[HoldService.self]?.hold.standing
+        let message = ClusterStatusMessage(
+            clusterID: status.clusterID,
+            epoch: status.epoch,
+            nodeID: status.nodeID,
+            version: status.version,
+            notReadyReason: judgement.facts.notReadyReason,
+            lagReason: judgement.facts.lagReason,
+            state: doubt == nil ? "sound" : "degraded",
+            stateReason: doubt,
+            hold: hold.map { HoldCause(cause: $0.cause, reason: $0.reason) },
+            judged: ClusterVerdictMessage(judgement),
+            featureLevel: status.featureLevel,
+            supportedFeatureLevel: status.supportedFeatureLevel,
+            isLevelKept: status.isLevelKept ? true : nil,
+            heldBackBy: status.heldBackBy,
+            groups: status.groups.map(Self.listed)
+        )
+        return .message(message)
+    }
+
+    private static func listed(_ group: GroupStatus) -> GroupStatusMessage {
+        GroupStatusMessage(
+            group: group.group.rawValue,
+            leader: group.leader,
+            role: group.role,
+            isHealthy: group.isHealthy,
+            term: group.term.rawValue,
+            commitIndex: group.commitIndex.rawValue,
+            appliedIndex: group.appliedIndex.rawValue,
+            behind: group.behind,
+            leaderSilenceMilliseconds: group.leaderSilenceMilliseconds,
+            digest: group.digest,
+            digestIndex: group.digestIndex.rawValue,
+            state: group.state.rawValue,
+            stateReason: group.stateReason,
+            confirmedIndex: group.confirmedIndex.rawValue
+        )
     }
 
     @Sendable
     private static func members(_ call: Call) async throws -> Response {
         let verdict = call.verdict
-        var writer = JSONWriter()
-        writer.beginObject()
-        writer.objects("items", await call.backend.administration.members()) { writer, member in
-            writer.member("nodeId", member.node)
-            writer.member("address", member.address)
-            writer.member("role", member.role)
-            if let replicas = member.replicas {
-                writer.key("votesIn")
-                writer.beginArray()
-                for group in replicas.keys.sorted() where replicas[group] == "voter" { writer.int(group.rawValue) }
-                writer.endArray()
-                writer.member("isStandby", member.isStandby)
-            }
-            if let site = member.site { writer.member("site", site) }
-            if let priority = member.electionPriority { writer.member("electionPriority", priority) }
-            writer.objects("groups", member.roles.sorted(by: { $0.key < $1.key })) { writer, entry in
-                let (group, role) = entry
-                writer.member("group", group.rawValue)
-                writer.member("role", role)
-            }
-            writer.member("isConnected", member.isConnected)
-            if let judged = verdict?[NodeID(member.node)] {
-                writer.member("health", "\(judged.condition)")
-                if let reason = judged.reason { writer.member("healthReason", reason) }
-            }
-            writer.array("leads", member.leads.sorted()) { writer, group in writer.int(group.rawValue) }
-            let lag = verdict?[NodeID(member.node)]?.lag(given: member.lag) ?? member.lag
-            writer.objects("lag", lag.sorted(by: { $0.key < $1.key })) { writer, entry in
-                let (group, entries) = entry
-                writer.member("group", group.rawValue)
-                writer.member("entries", entries)
-            }
-            if let offset = member.clockOffsetMilliseconds {
-                writer.member("clockOffsetMilliseconds", offset)
-            } else {
-                writer.nullMember("clockOffsetMilliseconds")
-            }
-        }
-        writer.endObject()
-        return .json(writer)
+        return .message(ItemList(await call.backend.administration.members().map { Self.listed($0, by: verdict) }))
+    }
+
+    private static func listed(_ member: MemberStatus, by verdict: HealthVerdict?) -> ListedClusterMember {
+        let judged = verdict?[NodeID(member.node)]
+        let votes: [GroupID]? = member.replicas?.filter { $0.value == "voter" }.keys.sorted()
+        let roles = member.roles.sorted { $0.key < $1.key }
+        let lag = (judged?.lag(given: member.lag) ?? member.lag).sorted { $0.key < $1.key }
+        return ListedClusterMember(
+            nodeID: member.node,
+            address: member.address,
+            role: member.role,
+            votesIn: votes?.map(\.rawValue),
+            isStandby: votes == nil ? nil : member.isStandby,
+            site: member.site,
+            electionPriority: member.electionPriority,
+            groups: roles.map { MemberGroupRole(group: $0.key.rawValue, role: $0.value) },
+            isConnected: member.isConnected,
+            health: judged.map { "\($0.condition)" },
+            healthReason: judged?.reason,
+            leads: member.leads.sorted().map(\.rawValue),
+            lag: lag.map { MemberGroupLag(group: $0.key.rawValue, entries: $0.value) },
+            clockOffsetMilliseconds: member.clockOffsetMilliseconds
+        )
     }
 
     // MARK: Changes
 
     @Sendable
     private static func add(_ call: Call) async throws -> Response {
-        let body = try call.object()
-        let node = try body.requiredInteger("nodeId", in: Self.nodeIDs)
-        let text = try body.requiredString("address")
+        let body = try call.message(NewLearner.self)
+        let (node, text) = (UInt64(body.nodeID), body.address)
         guard let address = NodeAddress(text) else {
             throw Problem.invalid("'address' must be like 'host:9301' or '[::1]:9301', not \(Problem.quoted(text))")
         }
@@ -223,8 +183,7 @@ enum AdministrationRoutes {
 
     @Sendable
     private static func transferLeadership(_ call: Call) async throws -> Response {
-        let body = try call.object(isRequired: false)
-        let node = try body.integer("nodeId", in: Self.nodeIDs)
+        let node = try call.message(LeadershipTransferRequest.self, isRequired: false).nodeID.map { UInt64($0) }
         let administration = call.backend.administration
         return try Self.response(
             await administration.transferLeadership(to: node, timeout: call.limits.administrationTimeout)
@@ -233,7 +192,7 @@ enum AdministrationRoutes {
 
     @Sendable
     private static func chooseState(_ call: Call) async throws -> Response {
-        let node = try call.object().requiredInteger("nodeId", in: Self.nodeIDs)
+        let node = UInt64(try call.message(NodeChoice.self).nodeID)
         let administration = call.backend.administration
         return try Self.response(await administration.chooseState(of: node, timeout: call.limits.administrationTimeout))
     }

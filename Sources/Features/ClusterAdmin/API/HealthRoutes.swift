@@ -3,32 +3,25 @@ import AlarmsFeature
 import Basics
 import Gateway
 import HTTPAPI
-import JSON
 
 /// What follows from the verdict on health.
 enum HealthRoutes {
-    static let verdictShape = Shape.words(Judgement.Verdict.allCases.map { "\($0)" })
-    static let findingShape: Shape = [
-        "subject": .words(Judgement.Subject.allCases.map(\.rawValue)), "nodeId?": .integer, "text": .text,
-    ]
-
     static let routes: [Route] = [
         Route(
             .GET,
             "/thalweg/v1/cluster/health",
             "Get this node's verdict on the cluster, and the reasons for it",
             needs: .login,
-            gives: ["verdict": verdictShape, "findings": [findingShape]]
+            gives: ClusterVerdictMessage.shape
         ) { call in
-            let judgement = await call.judgement()
-            return .object { writer in judgement.write(to: &writer) }
+            .message(ClusterVerdictMessage(await call.judgement()))
         },
         Route(
             .GET,
             "/thalweg/v1/cluster/members/{nodeId}/can-stop",
             "Ask whether every group keeps an up-to-date quorum without a node",
             needs: .monitoring,
-            gives: ["nodeId": .integer, "canStop": .boolean, "reasons": [.text]],
+            gives: StopVerdict.shape,
             note: "Takes up to three seconds, and reserves nothing",
             handler: canStop
         ),
@@ -45,11 +38,7 @@ enum HealthRoutes {
             throw Problem(status: 404, title: "NOT_FOUND", detail: detail)
         }
         let reasons = await health.obstacles(toStopping: NodeID(node))
-        return .object { writer in
-            writer.member("nodeId", node)
-            writer.member("canStop", reasons.isEmpty)
-            writer.stringsMember("reasons", reasons)
-        }
+        return .message(StopVerdict(nodeID: node, canStop: reasons.isEmpty, reasons: reasons))
     }
 }
 
@@ -58,14 +47,12 @@ extension Call {
     var verdict: HealthVerdict? { services[(any HealthGateway).self]?.verdict }
 }
 
-extension Judgement {
-    func write(to writer: inout JSONWriter) {
-        writer.member("verdict", "\(verdict)")
-        writer.objects("findings", findings) { writer, finding in
-            writer.member("subject", finding.subject.rawValue)
-            if let node = finding.node { writer.member("nodeId", node) }
-            writer.member("text", finding.text)
+extension ClusterVerdictMessage {
+    init(_ judgement: Judgement) {
+        let findings = judgement.findings.map {
+            ClusterFindingMessage(subject: $0.subject.rawValue, nodeID: $0.node, text: $0.text)
         }
+        self.init(verdict: "\(judgement.verdict)", findings: findings)
     }
 }
 

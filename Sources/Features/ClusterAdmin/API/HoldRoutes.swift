@@ -1,7 +1,6 @@
 import Basics
 import Gateway
 import HTTPAPI
-import JSON
 import Node
 import StateMachine
 
@@ -14,7 +13,7 @@ enum HoldRoutes {
             "/thalweg/v1/cluster/hold",
             "Ask whether this node is held, and why",
             needs: .login,
-            gives: ["isHeld": .boolean, "cause reason originalClusterId": .text.orNull],
+            gives: HoldMessage.shape,
             handler: show
         ),
         Route(
@@ -22,8 +21,8 @@ enum HoldRoutes {
             "/thalweg/v1/cluster/hold/lift",
             "Let a held cluster act on the world. `retireOriginal` takes the id of the cluster that it replaces",
             needs: .administrator,
-            takes: ["retireOriginal?": .text],
-            gives: ["wasHeld": .boolean, "unreachedNodes": [.integer], "retiredIn?": [.text], "isSigned?": .boolean],
+            takes: HoldLiftRequest.shape,
+            gives: LiftedHold.shape,
             handler: lift
         ),
     ]
@@ -31,17 +30,15 @@ enum HoldRoutes {
     @Sendable
     private static func show(_ call: Call) async throws -> Response {
         let standing = call.services[HoldService.self]?.hold.standing
-        return .object { writer in
-            writer.member("isHeld", standing != nil)
-            writer.optionalMember("cause", standing?.cause)
-            writer.optionalMember("reason", standing?.reason)
-            writer.optionalMember("originalClusterId", call.services[HoldService.self]?.originalID)
-        }
+        var message = HoldMessage()
+        (message.isHeld, message.cause, message.reason) = (standing != nil, standing?.cause, standing?.reason)
+        message.originalClusterID = call.services[HoldService.self]?.originalID
+        return .message(message)
     }
 
     @Sendable
     private static func lift(_ call: Call) async throws -> Response {
-        let original = try call.object(isRequired: false).string("retireOriginal")
+        let original = try call.message(HoldLiftRequest.self, isRequired: false).retireOriginal
         guard let service = call.services[HoldService.self] else { throw Problem.unsupported("The hold") }
         guard !service.hold.hasRunningNamesake else {
             let detail =
@@ -59,13 +56,14 @@ enum HoldRoutes {
             let detail = "The hold is lifted, but may return with a restart. \(error). Fix that, and lift it again"
             throw Problem(status: 500, title: "INTERNAL_SERVER_ERROR", detail: detail)
         }
-        return .object { writer in
-            writer.member("wasHeld", wasHeld)
-            writer.array("unreachedNodes", unreached) { writer, node in writer.int(node) }
-            guard let retired else { return }
-            writer.array("retiredIn", retired.locations) { writer, location in writer.string(location) }
-            writer.member("isSigned", retired.isSigned)
-        }
+        return .message(
+            LiftedHold(
+                wasHeld: wasHeld,
+                unreachedNodes: unreached,
+                retiredIn: retired?.locations,
+                isSigned: retired?.isSigned
+            )
+        )
     }
 
     private static func retire(_ original: String, by service: HoldService) async throws

@@ -1,23 +1,17 @@
 import Basics
 import Gateway
 import HTTPAPI
-import JSON
 import StateMachine
 
 /// What each member reports about itself.
 enum NodeRoutes {
-    static let figuresShape: Shape = [
-        "startedAt": .date, "certificatesExpireAt": .date.orNull,
-        "diskAvailableBytes diskTotalBytes memoryResidentBytes memoryLimitBytes": .integer.orNull,
-    ]
-
     static let routes: [Route] = [
         Route(
             .GET,
             "/thalweg/v1/nodes/{nodeId}",
             "Get a node's disk, memory and the expiry of its certificates",
             needs: .cluster(.readSystem),
-            gives: (["nodeId": .integer] as Shape).and(figuresShape),
+            gives: InspectedNode.shape,
             note: "502 if it is unreachable",
             handler: figures
         ),
@@ -28,7 +22,7 @@ enum NodeRoutes {
             "Get a node's latest log lines",
             needs: .administrator,
             query: ["after?": .integer(from: 0)],
-            gives: ["items": [["number": .integer, "level text": .text]]],
+            gives: ItemList<NodeLogItem>.shape,
             note: "At most 1,000; `after` continues from a line",
             handler: log
         ),
@@ -38,21 +32,7 @@ enum NodeRoutes {
     private static func figures(_ call: Call) async throws -> Response {
         let node = try AdministrationRoutes.node(call)
         let figures = try await Self.inspect(node, call) { try await $0.figures(of: node) }
-        return .object { writer in
-            writer.member("nodeId", node)
-            Self.write(figures, to: &writer)
-        }
-    }
-
-    static func write(_ figures: NodeResources, to writer: inout JSONWriter) {
-        writer.member("startedAt", DateTime.text(figures.startTime))
-        writer.optionalMember("certificatesExpireAt", figures.certificateExpiry.map { DateTime.text($0) })
-        for (name, bytes) in [
-            ("diskAvailableBytes", figures.diskAvailableBytes), ("diskTotalBytes", figures.diskTotalBytes),
-            ("memoryResidentBytes", figures.memoryResidentBytes), ("memoryLimitBytes", figures.memoryLimitBytes),
-        ] {
-            writer.member(name, bytes.map(JSONValue.int) ?? .null)
-        }
+        return .message(InspectedNode(nodeID: node, figures: ResourceFigures(figures)))
     }
 
     @Sendable
@@ -64,9 +44,9 @@ enum NodeRoutes {
             throw Problem.invalid("'after' must be the number of a line, not \(Problem.quoted(given))")
         }
         let items = try await Self.inspect(node, call) { try await $0.log(of: node, after: after) }.map {
-            JSONValue(members: ["number": .int(Int64($0.number)), "level": .string($0.level), "text": .string($0.text)])
+            NodeLogItem(number: Int($0.number), level: $0.level, text: $0.text)
         }
-        return .json(JSONValue(members: ["items": .array(items)]))
+        return .message(ItemList(items))
     }
 
     private static func inspect<Value>(

@@ -1,7 +1,6 @@
 import Basics
 import Gateway
 import HTTPAPI
-import JSON
 
 enum TimeRoutes {
     static let routes: [Route] = [
@@ -11,7 +10,7 @@ enum TimeRoutes {
             "Confirm that the machines' clocks are right",
             needs: .administrator,
             takes: [:],
-            gives: ["time": .date, "nodes": [.integer]],
+            gives: TimeConfirmation.shape,
             note: "409 if no majority has the time of this node's machine",
             handler: confirm
         )
@@ -27,11 +26,6 @@ enum TimeRoutes {
                 + "nodes, or ask a node whose clock is right"
             throw Problem(status: 409, title: "INVALID_STATE", detail: detail)
         }
-        var writer = JSONWriter()
-        writer.beginObject()
-        writer.member("time", DateTime.text(confirmed.time))
-        writer.array("nodes", confirmed.nodes) { writer, node in writer.int(node) }
-        writer.endObject()
-        return .json(writer)
+        return .message(TimeConfirmation(time: DateTime.text(confirmed.time), nodes: confirmed.nodes))
     }
 }

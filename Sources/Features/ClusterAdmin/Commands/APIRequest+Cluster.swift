@@ -47,10 +47,8 @@ extension APIRequest {
     }
 
     static func addMember(_ node: NodeArgument, address: String) -> APIRequest {
-        var body = JSONFields()
-        body["nodeId"] = .integer(node.number)
-        body["address"] = .string(address)
-        return change(.post, "/cluster/members", body.value, subject: "node \(node)")
+        let body = JSONValue(NewLearner(nodeID: node.number, address: address))
+        return change(.post, "/cluster/members", body, subject: "node \(node)")
     }
 
     static func promoteMember(_ node: NodeArgument) -> APIRequest {
@@ -63,16 +61,14 @@ extension APIRequest {
 
     /// A nil `node` selects the most up-to-date one.
     static func transferLeadership(to node: NodeArgument?) -> APIRequest {
-        var body = JSONFields()
-        body["nodeId"] = node.map { .integer($0.number) } ?? .null
+        let body = JSONValue(LeadershipTransferRequest(nodeID: node?.number))
         let subject = node.map { "leadership of node \($0)" } ?? "leadership"
-        return change(.post, "/cluster/transfer-leadership", body.value, subject: subject)
+        return change(.post, "/cluster/transfer-leadership", body, subject: subject)
     }
 
     static func chooseState(of node: NodeArgument) -> APIRequest {
-        var body = JSONFields()
-        body["nodeId"] = .integer(node.number)
-        return change(.post, "/cluster/choose-state", body.value, subject: "the state of node \(node)")
+        let body = JSONValue(NodeChoice(nodeID: node.number))
+        return change(.post, "/cluster/choose-state", body, subject: "the state of node \(node)")
     }
 
     static var confirmTime: APIRequest {
@@ -80,11 +76,9 @@ extension APIRequest {
     }
 
     static func beginComparison(nodes: [NodeArgument], rows: Int, seconds: Int) -> APIRequest {
-        var body = JSONFields()
-        if !nodes.isEmpty { body["nodes"] = .array(nodes.map { .string("\($0)") }) }
-        body["rows"] = .integer(rows)
-        body["timeoutSeconds"] = .integer(seconds)
-        return change(.post, "/cluster/comparison", body.value, subject: "a comparison")
+        let ids: [String]? = nodes.isEmpty ? nil : nodes.map { "\($0)" }
+        let body = JSONValue(ComparisonOptions(nodes: ids, rows: rows, timeoutSeconds: seconds))
+        return change(.post, "/cluster/comparison", body, subject: "a comparison")
     }
 
     static let comparison = APIRequest(
@@ -103,8 +97,8 @@ extension APIRequest {
         subject: "the placement of groups"
     )
 
-    static func changePlacement(_ action: String, _ body: JSONFields) -> APIRequest {
-        change(.post, "/cluster/placement/\(action)", body.value, subject: "the placement of groups")
+    static func changePlacement(_ action: String, _ body: some JSONConvertible) -> APIRequest {
+        change(.post, "/cluster/placement/\(action)", JSONValue(body), subject: "the placement of groups")
     }
 
     static let quarantines = APIRequest(
@@ -131,14 +125,12 @@ extension APIRequest {
     )
 
     static func liftHold(retiring original: String?) -> APIRequest {
-        change(.post, "/cluster/hold/lift", JSONFields(texts: ["retireOriginal": original]).value, subject: "the hold")
+        change(.post, "/cluster/hold/lift", JSONValue(HoldLiftRequest(retireOriginal: original)), subject: "the hold")
     }
 
     static func liftQuarantine(_ subject: String, group: Int) -> APIRequest {
-        var body = JSONFields()
-        body["group"] = .integer(group)
-        body["subject"] = .string(subject)
-        return change(.post, "/quarantine/lift", body.value, subject: subject)
+        let body = JSONValue(QuarantineLiftRequest(group: group, subject: subject))
+        return change(.post, "/quarantine/lift", body, subject: subject)
     }
 
     private static func change(_ method: Method, _ path: String, _ body: JSONValue?, subject: String) -> APIRequest {

@@ -49,10 +49,14 @@ struct ClusterCanStopCommand: AsyncParsableCommand {
 /// Whether a node can stop, as a server reports it.
 struct StopAnswer: Sendable {
     let document: JSONValue
+    let canStop: Bool
+    let reasons: [String]
 
-    var canStop: Bool { document.member("canStop")?.boolValue == true }
-    var reasons: [String] {
-        (document.member("reasons")?.arrayValue ?? []).compactMap(\.stringValue).map { TerminalText.sanitized($0) }
+    init(document: JSONValue) {
+        let verdict = document.read(as: StopVerdict.self)
+        self.document = document
+        canStop = verdict.canStop
+        reasons = verdict.reasons.map { TerminalText.sanitized($0) }
     }
 }
 

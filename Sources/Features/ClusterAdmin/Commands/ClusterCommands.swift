@@ -44,7 +44,7 @@ struct ClusterStatusCommand: AsyncParsableCommand {
                 view = try await session.clusterView()
                 if view.verdict == nil {
                     view.verdict = try await ServerVerdict(askingPlainly: session.connection)
-                    view.verdict?.findings += ServerVerdict.findings(in: view.status)
+                    view.verdict?.findings += ServerVerdict.findings(in: view.status.judged)
                 }
             } catch let failure as ClientFailure {
                 // As with `status`: one code for an unhealthy cluster, whatever the reason.

@@ -76,7 +76,7 @@ struct ClusterCompareCommand: AsyncParsableCommand {
         let begun = try await session.connection.send(
             .beginComparison(nodes: nodes, rows: rows, seconds: min(seconds, 600))
         )
-        let id = begun.text("comparisonId")
+        let id = begun.read(as: ComparisonMessage.self).comparisonID
         let progress = Mutex("comparing")
         // The server has its own timeout. This deadline only catches a server that does not respond.
         let deadline = ContinuousClock.now + timeout.duration + .seconds(30)
@@ -93,11 +93,12 @@ struct ClusterCompareCommand: AsyncParsableCommand {
                     try await Task.sleep(for: Self.pollInterval)
                     continue
                 }
-                guard document.text("comparisonId") == id else {
+                let comparison = document.read(as: ComparisonMessage.self)
+                guard comparison.comparisonID == id else {
                     throw ClientFailure.refused("another comparison was started on this node; repeat the command")
                 }
-                if document.member("isRunning")?.boolValue != true { return document }
-                progress.withLock { $0 = ComparisonReport.progress(document) }
+                if !comparison.isRunning { return document }
+                progress.withLock { $0 = ComparisonReport.progress(comparison) }
                 try await Task.sleep(for: Self.pollInterval)
             }
             throw silence
@@ -112,83 +113,82 @@ struct ComparisonReport {
         case same, different, incomparable
     }
 
-    private let groups: [JSONValue]
+    private let groups: [ComparedGroup]
 
-    init(_ document: JSONValue) { groups = document.member("groups")?.arrayValue ?? [] }
+    init(_ document: JSONValue) { groups = document.read(as: ComparisonMessage.self).groups }
 
     /// The worst of all groups; a difference that was found counts more than a group that could not be compared.
     var verdict: Verdict {
-        let words = groups.map { $0.text("verdict") }
+        let words = groups.map(\.verdict)
         if words.contains("different") { return .different }
         return !words.isEmpty && words.allSatisfy { $0 == "same" } ? .same : .incomparable
     }
 
-    static func progress(_ document: JSONValue) -> String {
-        let rows = document.member("rowsRead")?.integerValue ?? 0
-        let step = TerminalText.sanitized(document.text("step"))
+    static func progress(_ comparison: ComparisonMessage) -> String {
+        let rows = Int(clamping: comparison.rowsRead)
+        let step = TerminalText.sanitized(comparison.step)
         let count = rows > 0 ? ", \(TerminalText.grouped(rows)) rows" : ""
-        return "comparing group \(document.digits("group")): \(step)\(count)"
+        return "comparing group \(comparison.group): \(step)\(count)"
     }
 
     func lines(style: TextStyle) -> [String] {
         groups.flatMap { Self.lines($0, style) } + (groups.isEmpty ? ["nothing was compared"] : [])
     }
 
-    private static func lines(_ group: JSONValue, _ style: TextStyle) -> [String] {
-        let name = "group \(group.digits("group"))"
-        let members = group.member("members")?.arrayValue ?? []
-        let nodes = members.map { $0.digits("nodeId") }.joined(separator: ", ")
-        let index = group.digits("index")
+    private static func lines(_ group: ComparedGroup, _ style: TextStyle) -> [String] {
+        let name = "group \(group.group)"
+        let nodes = group.members.map { String($0.nodeID) }.joined(separator: ", ")
+        let index = group.index.map { String($0) } ?? ""
         var lines: [String]
-        switch group.text("verdict") {
+        switch group.verdict {
         case "same":
             lines = ["\(style.good("SAME"))  \(name): nodes \(nodes) have the same state at entry \(index)"]
         case "different":
             lines = ["\(style.bad("DIFFERENT"))  \(name): the states of nodes \(nodes) differ at entry \(index)"]
         default:
-            lines = ["\(style.warning("NOT COMPARED"))  \(name): \(TerminalText.sanitized(group.text("reason")))"]
+            lines = ["\(style.warning("NOT COMPARED"))  \(name): \(TerminalText.sanitized(group.reason ?? ""))"]
         }
-        for member in members {
-            let node = member.digits("nodeId")
-            let absence = TerminalText.sanitized(member.text("absence"))
+        for member in group.members {
+            let node = member.nodeID
+            let absence = TerminalText.sanitized(member.absence ?? "")
             if !absence.isEmpty { lines.append("  - node \(node) was left out: \(absence)") }
-            if member.member("matchesOwnDigest")?.boolValue == false {
+            if member.matchesOwnDigest == false {
                 lines.append("  - the rows of node \(node) do not match its digest: they were changed from outside")
             }
         }
-        guard group.text("verdict") == "different" else { return lines }
-        let majority = (group.member("majority")?.arrayValue ?? []).compactMap(\.integerValue).map { "\($0)" }
+        guard group.verdict == "different" else { return lines }
+        let majority = group.majority.map { "\($0)" }
         lines.append(
             majority.isEmpty
                 ? "  - no state has a majority of the voters"
                 : "  - the majority: node \(majority.joined(separator: ", node "))"
         )
-        if group.member("endedInstancesDiffer")?.boolValue == true {
+        if group.endedInstancesDiffer {
             lines.append("  - rows of instances that have ended differ; they are on their way to the history")
         }
-        for table in group.member("tables")?.arrayValue ?? [] { lines += Self.lines(table: table, style) }
+        for table in group.tables { lines += Self.lines(table: table, style) }
         return lines
     }
 
-    private static func lines(table: JSONValue, _ style: TextStyle) -> [String] {
-        let name = TerminalText.sanitized(table.text("table"))
+    private static func lines(table: ComparedTable, _ style: TextStyle) -> [String] {
+        let name = TerminalText.sanitized(table.table)
         var lines: [String] = []
-        for row in table.member("rows")?.arrayValue ?? [] {
-            lines.append("  " + style.strong("\(name) \(TerminalText.sanitized(row.text("key")))"))
-            let missing = (row.member("missingOn")?.arrayValue ?? []).compactMap(\.integerValue)
-            for node in missing { lines.append("    node \(node) does not have it") }
-            for field in row.member("fields")?.arrayValue ?? [] {
-                for value in field.member("values")?.arrayValue ?? [] {
-                    let text = TerminalText.sanitized(value.text("value"))
+        for row in table.rows {
+            lines.append("  " + style.strong("\(name) \(TerminalText.sanitized(row.key))"))
+            for node in row.missingOn { lines.append("    node \(node) does not have it") }
+            for field in row.differences {
+                for value in field.values {
+                    let text = TerminalText.sanitized(value.value)
                     lines.append(
-                        "    \(TerminalText.sanitized(field.text("field"))) on node \(value.digits("nodeId")): \(text)"
+                        "    \(TerminalText.sanitized(field.field)) on node \(value.nodeID): \(text)"
                     )
                 }
             }
         }
-        let more = table.member("moreRows")?.integerValue ?? 0
+        let more = table.moreRows
         if more > 0 { lines.append("  \(name): \(TerminalText.grouped(more)) more rows differ; --rows shows more") }
-        if let ranges = table.member("unreadRanges")?.integerValue, ranges > 0 {
+        let ranges = table.unreadRanges
+        if ranges > 0 {
             lines.append("  \(name): more rows differ in \(ranges) parts of the table that were not read row by row")
         }
         return lines

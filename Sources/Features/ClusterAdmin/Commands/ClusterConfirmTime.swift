@@ -25,9 +25,9 @@ struct ClusterConfirmTimeCommand: AsyncParsableCommand {
         try await common.perform { session in
             let answer = try await session.connection.send(.confirmTime)
             try session.show(answer) {
-                let nodes = (answer.member("nodes")?.arrayValue ?? []).compactMap(\.integerValue)
-                let names = nodes.map { "node \($0)" }.joined(separator: ", ")
-                return ["confirmed \(answer.member("time")?.stringValue ?? "the time") on \(names)"]
+                let confirmed = answer.read(as: TimeConfirmation.self)
+                let names = confirmed.nodes.map { "node \($0)" }.joined(separator: ", ")
+                return ["confirmed \(confirmed.time) on \(names)"]
             }
         }
     }

@@ -52,7 +52,7 @@ struct ClusterGroupsCommand: ParsableCommand {
         @OptionGroup var common: CommonOptions
 
         func run() async throws {
-            try await waiting.change("groups", ["total": .integer(total)], common) {
+            try await waiting.change("groups", GroupGrowthRequest(total: total), common) {
                 $0.creating.isEmpty && ($0.slotsToMove == 0 || $0.isPaused)
             }
         }
@@ -96,12 +96,12 @@ struct ClusterGroupsCommand: ParsableCommand {
 
         func run() async throws {
             if let group {
-                try await waiting.change("drain-group", ["group": .integer(group)], common) {
-                    $0.retired.contains(String(group))
+                try await waiting.change("drain-group", GroupDrainRequest(group: group), common) {
+                    $0.retired.contains(group)
                 }
             }
             guard let node else { return }
-            try await waiting.change("drain", ["nodeId": .integer(node.number), "isDraining": .bool(!undo)], common) {
+            try await waiting.change("drain", NodeDrainRequest(nodeID: node.number, isDraining: !undo), common) {
                 undo ? $0.isSettled : $0.groups(on: node).isEmpty
             }
         }
@@ -129,8 +129,8 @@ struct ClusterGroupsCommand: ParsableCommand {
         @OptionGroup var common: CommonOptions
 
         func run() async throws {
-            let (old, new) = (JSONValue.integer(from.number), JSONValue.integer(to.number))
-            try await waiting.change("move", ["group": .integer(group), "from": old, "to": new], common) { placement in
+            let move = ReplicaMoveRequest(group: group, from: from.number, to: to.number)
+            try await waiting.change("move", move, common) { placement in
                 if placement.isMoving(group) { return false }
                 if placement.groups(on: to).contains(group) { return true }
                 throw ClientFailure.refused("the move was aborted: node \(to) is down, drained or nearly full")
@@ -156,15 +156,11 @@ struct ClusterGroupsCommand: ParsableCommand {
         @OptionGroup var common: CommonOptions
 
         func run() async throws {
-            let factor = replicas.map { JSONValue.integer($0) }
-            let delay = replaceAfter.map { JSONValue.int($0.milliseconds) }
-            try await waiting.change(
-                "balance",
-                ["replicationFactor": factor, "replaceAfterMilliseconds": delay],
-                common
-            ) {
-                $0.isSettled
-            }
+            let rules = BalanceRequest(
+                replicationFactor: replicas,
+                replaceAfterMilliseconds: replaceAfter?.milliseconds
+            )
+            try await waiting.change("balance", rules, common) { $0.isSettled }
         }
     }
 }
@@ -232,11 +228,11 @@ struct PlacementWaiting: ParsableArguments {
 
     fileprivate func change(
         _ action: String,
-        _ members: KeyValuePairs<String, JSONValue?>,
+        _ body: some JSONConvertible,
         _ common: CommonOptions,
         until isDone: @escaping @Sendable (Placement) throws -> Bool
     ) async throws {
-        let request = APIRequest.changePlacement(action, members.reduce(into: JSONFields()) { $0[$1.key] = $1.value })
+        let request = APIRequest.changePlacement(action, body)
         try await common.perform { session in
             _ = try await session.withProgress({ "changing the placement" }) {
                 try await session.connection.send(request)

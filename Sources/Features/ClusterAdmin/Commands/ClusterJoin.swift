@@ -55,12 +55,10 @@ extension CommonOptions {
                 }
             }
             if request.isStandby {
-                var body = JSONFields()
-                body["nodeId"] = .integer(node.number)
-                _ = try await session.connection.send(.changePlacement("standby", body))
+                _ = try await session.connection.send(.changePlacement("standby", NodeChoice(nodeID: node.number)))
             }
             do {
-                let epoch = view.status.member("epoch")?.int64Value ?? 0
+                let epoch = view.status.epoch
                 try format(members.map { (UInt64($0.node), $0.address) }, Self.instanceGroups(view), epoch)
             } catch {
                 throw ClientFailure.usage("\(error)")
@@ -113,8 +111,7 @@ extension CommonOptions {
 
     /// How many groups keep instances: all but the cluster's own.
     private static func instanceGroups(_ view: ClusterView) -> Int {
-        let groups = view.status.member("groups")?.arrayValue ?? []
-        return max(1, groups.count { $0.member("group")?.integerValue != 0 })
+        max(1, view.status.groups.count { $0.group != 0 })
     }
 
     /// The cluster's members, if it is the right cluster and the node can join it.
@@ -123,7 +120,7 @@ extension CommonOptions {
         _ view: ClusterView,
         at server: String
     ) throws(ClientFailure) -> [ClusterView.Member] {
-        let clusterID = view.status.text("clusterId")
+        let clusterID = view.status.clusterID
         guard clusterID == request.clusterID else {
             throw .refused(
                 "the certificate is for cluster \(request.clusterID), but \(server) belongs to cluster "

@@ -27,7 +27,7 @@ struct ClusterRestartCommand: AsyncParsableCommand {
             var restart = await RestartInTurn(session, options)
             try await restart.check()
             let result = try await restart.run()
-            try session.show(result) { RestartInTurn.summary(of: result) }
+            try session.show(JSONValue(result)) { RestartInTurn.summary(of: result) }
         }
     }
 }

@@ -26,12 +26,10 @@ struct ClusterSwitchOverCommand: AsyncParsableCommand {
     @OptionGroup var common: CommonOptions
 
     func run() async throws {
-        var fields = JSONFields()
-        fields["sites"] = .array(sites.map { .string($0) })
-        let (body, names) = (fields, sites.joined(separator: " and "))
+        let (body, names) = (SwitchOverRequest(sites: sites), sites.joined(separator: " and "))
         try await common.perform { session in
             try await session.pursue(.changePlacement("switch-over", body), "switching over to \(names)")
-            try session.show(body.value) { ["The cluster runs at \(names) now. The other nodes are its standby."] }
+            try session.show(JSONValue(body)) { ["The cluster runs at \(names) now. The other nodes are its standby."] }
         }
     }
 }

@@ -45,38 +45,42 @@ struct ClusterUpgradeCommand: AsyncParsableCommand {
         var restart = await RestartInTurn(session, options, isUpgrade: true, keepsLevel: keepLevel)
         let level = try await levelAtFloor(session)
         let checked = try await restart.check()
-        if checked.member("isNeeded")?.boolValue != true {
+        let version = TerminalText.sanitized(checked.version)
+        if !checked.isNeeded {
             var result = JSONFields()
             result["restarted"] = .array([])
-            for name in ["version", "isLevelKept", "notes"] { result[name] = checked.member(name) }
-            let version = TerminalText.sanitized(checked.text("version"))
-            let nodes = RestartInTurn.nodes(in: checked)
-            return try show(result, "nothing to upgrade: \(nodes) run \(version), which is installed", session)
+            result["version"] = .string(checked.version)
+            let text =
+                "nothing to upgrade: \(RestartInTurn.nodes(in: checked.notes)) run \(version), which is installed"
+            return try show(result, text, isLevelKept: checked.isLevelKept, notes: checked.notes, session)
         }
         let notices = await UpgradeNotices(of: ServerProduct.current.upgradeTopics(), on: session.connection)
         for line in notices.lines { try restart.say(line) }
         // If only runners are left, a backup would be none from before the upgrade.
-        let needsBackup = !noBackup && checked.member("restartsNodes")?.boolValue != false
+        let needsBackup = !noBackup && checked.restartsNodes
         let backup = !needsBackup ? nil : try await takeBackup(session, restart)
         let done = try await restart.run()
-        var result = JSONFields(texts: ["version": checked.text("version"), "backup": backup])
-        result["restarted"] = done.member("restarted")
+        var result = JSONFields(texts: ["version": checked.version, "backup": backup])
+        result["restarted"] = .array(done.restarted.map { .string($0) })
         result["mayChange"] = notices.json
-        for name in ["featureLevel", "isLevelKept", "notes"] { result[name] = done.member(name) }
-        let version = TerminalText.sanitized(checked.text("version"))
-        let nodes = RestartInTurn.nodes(in: done)
-        try show(result, "\(nodes) run \(version), at feature level \(done.digits("featureLevel"))", session)
-        guard !keepLevel || done.member("featureLevel")?.integerValue == level else {
+        result["featureLevel"] = .int(Int64(done.featureLevel))
+        let text = "\(RestartInTurn.nodes(in: done.notes)) run \(version), at feature level \(done.featureLevel)"
+        try show(result, text, isLevelKept: done.isLevelKept, notes: done.notes, session)
+        guard !keepLevel || done.featureLevel == level else {
             throw ClientFailure.refused(
                 "the feature level rose before a node could keep it, so going back needs the backup"
             )
         }
     }
 
-    private func show(_ result: JSONFields, _ text: String, _ session: Session) throws {
-        let isKept = result["isLevelKept"]?.boolValue == true
-        let reminder = ["the feature level is kept until: thalweg cluster upgrade --finish"]
-        try session.show(result.value) { [text] + (isKept ? reminder : []) + RestartInTurn.warnings(in: result.value) }
+    private func show(_ start: JSONFields, _ text: String, isLevelKept: Bool, notes: [String], _ session: Session)
+        throws
+    {
+        var result = start
+        result["isLevelKept"] = .bool(isLevelKept)
+        result["notes"] = .array(notes.map { .string($0) })
+        let reminder = isLevelKept ? ["the feature level is kept until: thalweg cluster upgrade --finish"] : []
+        try session.show(result.value) { [text] + reminder + RestartInTurn.warnings(in: notes) }
     }
 
     /// On the first node that has a place for backups.
@@ -85,8 +89,8 @@ struct ClusterUpgradeCommand: AsyncParsableCommand {
         for connection in restart.connections {
             do {
                 let backup = try await session.takeBackup(on: connection)
-                try restart.say("backed up to \(backup.text("path"))")
-                return backup.text("path")
+                try restart.say("backed up to \(backup.path)")
+                return backup.path
             } catch let failure as ClientFailure where failure.status == 409 || failure.code == .unavailable {
                 if reason.isEmpty { reason = failure.message }
             }
@@ -94,11 +98,15 @@ struct ClusterUpgradeCommand: AsyncParsableCommand {
         throw ClientFailure.refused("no node can take a backup: \(reason). Set up backups, or add --no-backup")
     }
 
+    private func clusterStatus(_ session: Session) async throws -> ClusterStatusMessage {
+        try await session.connection.send(.clusterStatus).read(as: ClusterStatusMessage.self)
+    }
+
     /// - Throws: unless the cluster has the level of the previous release, the only one that runs beside this one.
     private func levelAtFloor(_ session: Session) async throws -> Int {
-        let status = try await session.connection.send(.clusterStatus)
-        let (level, floor) = (status.member("featureLevel")?.integerValue ?? 0, Int(FeatureLevel.floor.rawValue))
-        guard status.member("supportedFeatureLevel")?.integerValue ?? 0 >= floor else {
+        let status = try await clusterStatus(session)
+        let (level, floor) = (Int(status.featureLevel), Int(FeatureLevel.floor.rawValue))
+        guard status.supportedFeatureLevel >= floor else {
             throw ClientFailure.refused(
                 "this cluster runs a release before 0.5.0, which cannot be upgraded while it runs. Take a backup, stop "
                     + "all nodes and runners, install the package on each machine, and start them: see docs/upgrade.md"
@@ -120,9 +128,9 @@ struct ClusterUpgradeCommand: AsyncParsableCommand {
     ///
     /// - Returns: nil if no level is kept, or no node has a place for backups.
     private func takeLastBackup(_ session: Session) async throws -> String? {
-        let status = try await session.connection.send(.clusterStatus)
-        let isDown = status.member("featureLevel") != status.member("supportedFeatureLevel")
-        guard !noBackup, isDown || status.member("isLevelKept")?.boolValue == true else { return nil }
+        let status = try await clusterStatus(session)
+        let isDown = status.featureLevel != status.supportedFeatureLevel
+        guard !noBackup, isDown || status.isLevelKept == true else { return nil }
         let restart = await RestartInTurn(session, options, isUpgrade: true)
         let request = APIRequest(.get, "backups", root: APIRequest.ownRoot, about: "the backups")
         for connection in restart.connections {
@@ -146,11 +154,11 @@ struct ClusterUpgradeCommand: AsyncParsableCommand {
         default: throw Problem(response).failure(for: request)
         }
         var answer = JSONFields(texts: ["backup": backup])
-        answer["featureLevel"] = try response.document().member("featureLevel")
-        let level = answer["featureLevel"]?.integerValue ?? 0
+        let level = try response.document().read(as: RisingLevel.self).featureLevel
+        answer["featureLevel"] = .int(Int64(level))
         let deadline = ContinuousClock.now + options.timeout.duration
         try await session.withProgress({ "waiting for feature level \(level)" }) {
-            while try await session.connection.send(.clusterStatus).member("featureLevel")?.integerValue ?? 0 < level {
+            while try await clusterStatus(session).featureLevel < level {
                 guard ContinuousClock.now < deadline else {
                     throw ClientFailure.refused("the feature level has not risen yet. See 'thalweg cluster status'")
                 }

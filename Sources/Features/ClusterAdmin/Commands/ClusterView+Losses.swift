@@ -32,7 +32,7 @@ extension ClusterView {
     /// More nodes alone add no safety.
     private var replicaAdvice: [String] {
         let hosts = members.count { $0.hasVote || $0.isAtMainSite || !$0.placedVotes.isEmpty }
-        guard hosts >= 5, placement?.member("replicationFactor")?.integerValue == 3 else { return [] }
+        guard hosts >= 5, placement?.read(as: PlacementMessage.self).replicationFactor == 3 else { return [] }
         return [
             "  each group has 3 replicas on the \(hosts) nodes; to survive 2 losses, run: "
                 + "thalweg settings set survive-failures 2"

@@ -2,8 +2,8 @@ import CommandLineClient
 import JSON
 
 /// A cluster's members and groups as one of its nodes sees them.
-struct ClusterView: Equatable, Sendable {
-    struct Member: Equatable, Sendable {
+struct ClusterView: Sendable {
+    struct Member: Sendable {
         let node: Int
         let address: String
         /// `voter`, `learner`, `joining` or `leaving`.
@@ -32,41 +32,27 @@ struct ClusterView: Equatable, Sendable {
             (roles.map(\.role) + [role]).contains { $0 == "voter" || $0 == "leaving" }
         }
 
-        init?(_ value: JSONValue) {
-            guard let node = value.member("nodeId")?.integerValue else { return nil }
+        init?(_ listed: ListedClusterMember) {
+            guard let node = Int(exactly: listed.nodeID), node > 0 else { return nil }
             self.node = node
             // A server's response is untrusted, and goes to a terminal.
-            address = TerminalText.sanitized(value.text("address"))
-            role = TerminalText.sanitized(value.text("role"))
-            site = TerminalText.sanitized(value.text("site"))
-            placedVotes = (value.member("votesIn")?.arrayValue ?? []).compactMap(\.integerValue)
-            isAtMainSite = value.member("isStandby")?.boolValue == false
-            isConnected = value.member("isConnected")?.boolValue ?? false
-            health = value.text("health")
-            leads = (value.member("leads")?.arrayValue ?? []).compactMap(\.integerValue)
-            lag = (value.member("lag")?.arrayValue ?? []).compactMap { item in
-                guard let group = item.member("group")?.integerValue else { return nil }
-                return (group, item.member("entries")?.integerValue ?? 0)
-            }
-            clockOffsetMilliseconds = value.member("clockOffsetMilliseconds")?.integerValue
-            roles = (value.member("groups")?.arrayValue ?? []).compactMap { item in
-                guard let group = item.member("group")?.integerValue else { return nil }
-                return (group, TerminalText.sanitized(item.text("role")))
-            }
-        }
-
-        static func == (left: Member, right: Member) -> Bool {
-            left.node == right.node && left.address == right.address && left.role == right.role
-                && left.isConnected == right.isConnected && left.leads == right.leads && left.site == right.site
-                && left.placedVotes == right.placedVotes && left.health == right.health
-                && left.lag.elementsEqual(right.lag, by: { $0 == $1 })
-                && left.clockOffsetMilliseconds == right.clockOffsetMilliseconds
-                && left.roles.elementsEqual(right.roles, by: { $0 == $1 })
+            address = TerminalText.sanitized(listed.address)
+            role = TerminalText.sanitized(listed.role)
+            site = TerminalText.sanitized(listed.site ?? "")
+            placedVotes = (listed.votesIn ?? []).map { Int($0) }
+            isAtMainSite = listed.isStandby == false
+            isConnected = listed.isConnected
+            health = listed.health ?? ""
+            leads = listed.leads.map { Int($0) }
+            lag = listed.lag.map { (Int($0.group), Int(clamping: $0.entries)) }
+            clockOffsetMilliseconds = listed.clockOffsetMilliseconds.map { Int($0) }
+            roles = listed.groups.map { (Int($0.group), TerminalText.sanitized($0.role)) }
         }
     }
 
     let address: String
-    let status: JSONValue
+    let status: ClusterStatusMessage
+    let statusDocument: JSONValue
     let membersDocument: JSONValue
     let members: [Member]
     /// Nil until it is known, if the server's status has none.
@@ -76,14 +62,15 @@ struct ClusterView: Equatable, Sendable {
 
     init(address: String, status: JSONValue, members: JSONValue) {
         self.address = address
-        self.status = status
-        verdict = ServerVerdict(status)
+        self.status = status.read(as: ClusterStatusMessage.self)
+        statusDocument = status
+        verdict = ServerVerdict(self.status.judged)
         membersDocument = members
         self.members = Self.members(members)
     }
 
     static func members(_ document: JSONValue) -> [Member] {
-        (document.member("items")?.arrayValue ?? []).compactMap { Member($0) }
+        document.items(as: ListedClusterMember.self).compactMap { Member($0) }
     }
 
     /// Why removing a member would leave the cluster without a quorum; nil if it would not.
@@ -104,10 +91,8 @@ struct ClusterView: Equatable, Sendable {
         return voters.count == 2 && voters.contains { $0.node == node && $0.isConnected }
     }
 
-    private var groups: [JSONValue] { status.member("groups")?.arrayValue ?? [] }
-
     /// Whether more than one group keeps instances, so that there is a placement to ask for.
-    var hasSeveralGroups: Bool { groups.count > 2 }
+    var hasSeveralGroups: Bool { status.groups.count > 2 }
 
     /// Moves are not a finding, because they do not reduce redundancy.
     private var placementLine: String? {
@@ -118,12 +103,12 @@ struct ClusterView: Equatable, Sendable {
     /// The cluster's feature level, and the members that keep it from rising; nil if the server does not report it.
     /// This is not a finding, since it is normal during an upgrade.
     private var levelLine: String? {
-        guard let level = status.member("featureLevel")?.integerValue else { return nil }
-        if status.member("isLevelKept")?.boolValue == true {
+        let (level, supported) = (status.featureLevel, status.supportedFeatureLevel)
+        guard level > 0 else { return nil }
+        if status.isLevelKept == true {
             return "  feature level \(level), kept until: thalweg cluster upgrade --finish"
         }
-        let supported = status.member("supportedFeatureLevel")?.integerValue ?? level
-        let holders = (status.member("heldBackBy")?.arrayValue ?? []).compactMap(\.integerValue).map { "node \($0)" }
+        let holders = status.heldBackBy.map { "node \($0)" }
         guard supported > level, !holders.isEmpty else { return "  feature level \(level)" }
         return "  feature level \(level); \(supported) once these run a version that supports it: "
             + holders.joined(separator: ", ")
@@ -137,7 +122,7 @@ struct ClusterView: Equatable, Sendable {
         fields["url"] = .string(address)
         verdict?.write(to: &fields)
         fields["survivableLosses"] = survivableLosses.map { .integer($0) } ?? .null
-        fields["status"] = status
+        fields["status"] = statusDocument
         fields["members"] = membersDocument.member("items") ?? .array([])
         if let placement { fields["placement"] = placement }
         return fields.value
@@ -145,9 +130,9 @@ struct ClusterView: Equatable, Sendable {
 
     func lines(width: Int?, style: TextStyle) -> [String] {
         let word = verdict?.heading(style) ?? "UNKNOWN"
-        let cluster = TerminalText.sanitized(status.text("clusterId"))
-        let version = TerminalText.sanitized(status.text("version"))
-        var lines = ["\(word)  cluster \(cluster), seen by node \(status.digits("nodeId")) (\(version))"]
+        let cluster = TerminalText.sanitized(status.clusterID)
+        let version = TerminalText.sanitized(status.version)
+        var lines = ["\(word)  cluster \(cluster), seen by node \(status.nodeID) (\(version))"]
         if let level = levelLine { lines.append(level) }
         lines += siteLines
         if let placementLine { lines.append(placementLine) }
@@ -161,21 +146,20 @@ struct ClusterView: Equatable, Sendable {
             .number("COMMITTED").dropped(1),
             .number("APPLIED"), .number("BEHIND"), .number("HEARD"), .text("DIGEST"), .number("AS OF"),
         ])
-        for group in groups {
-            let leader = group.digits("leader")
-            let digest = group.text("digest")
-            let hasReplica = group.text("role") != "none" || group.digits("appliedIndex") != "0"
+        for group in status.groups {
+            let digest = group.digest ?? ""
+            let hasReplica = group.role != "none" || group.appliedIndex != 0
             // A replica that is cut off cannot know what it lacks.
-            let hearsLeader = !leader.isEmpty && group.member("leaderSilenceMilliseconds")?.integerValue ?? 0 <= 5_000
-            let behind = group.member("behind")?.integerValue.map { TerminalText.grouped($0) } ?? "-"
+            let hearsLeader = group.leader != nil && group.leaderSilenceMilliseconds ?? 0 <= 5_000
+            let leader: String = group.leader.map { String($0) } ?? "none"
+            let silence: String = group.leaderSilenceMilliseconds.map { "\($0) ms" } ?? "-"
             table.append([
-                group.digits("group"), leader.isEmpty ? "none" : leader, group.text("role"), group.digits("term"),
-                group.digits("commitIndex"), hasReplica ? group.digits("appliedIndex") : "-",
-                hasReplica && hearsLeader ? behind : "-",
-                group.member("leaderSilenceMilliseconds")?.integerValue.map { "\($0) ms" } ?? "-",
+                String(group.group), leader, group.role, String(group.term), String(group.commitIndex),
+                hasReplica ? String(group.appliedIndex) : "-",
+                hasReplica && hearsLeader ? TerminalText.grouped(Int(clamping: group.behind)) : "-", silence,
                 // Enough to see that two differ.
                 digest.isEmpty ? "-" : width == nil ? digest : String(digest.prefix(6)),
-                digest.isEmpty ? "-" : group.digits("digestIndex"),
+                digest.isEmpty ? "-" : String(group.digestIndex),
             ])
         }
         return lines + Self.styled(table, width: width, style: style)

@@ -1,7 +1,6 @@
 import CommandLineClient
 import CommandParsing
 import JSON
-import ProcessKit
 
 struct HoldCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
@@ -37,7 +36,8 @@ struct HoldShowCommand: AsyncParsableCommand {
     func run() async throws {
         try await common.perform { session in
             let hold = try await session.connection.send(.hold)
-            try session.show(hold) { [TerminalText.sanitized(hold["reason"].stringValue ?? "nothing is held")] }
+            let reason = hold.read(as: HoldMessage.self).reason
+            try session.show(hold) { [TerminalText.sanitized(reason ?? "nothing is held")] }
         }
     }
 }
@@ -77,26 +77,27 @@ struct HoldLiftCommand: AsyncParsableCommand {
     func run() async throws {
         try await common.perform { session in
             var original: String?
-            if retireOriginal { original = try confirmedOriginal(of: await session.connection.send(.hold)) }
+            if retireOriginal {
+                original = try confirmedOriginal(of: await session.connection.send(.hold).read(as: HoldMessage.self))
+            }
             let answer = try await session.connection.send(.liftHold(retiring: original))
-            let unreached = (answer["unreachedNodes"].arrayValue ?? []).compactMap(\.integerValue)
-            var lines = [answer["wasHeld"].boolValue == true ? "the hold is lifted" : "nothing was held"]
-            lines += unreached.map { "node \($0) did not answer, and follows when it is connected again" }
-            for location in (answer["retiredIn"].arrayValue ?? []).compactMap(\.stringValue) {
+            let lifted = answer.read(as: LiftedHold.self)
+            var lines = [lifted.wasHeld ? "the hold is lifted" : "nothing was held"]
+            lines += lifted.unreachedNodes.map { "node \($0) did not answer, and follows when it is connected again" }
+            for location in lifted.retiredIn ?? [] {
                 lines.append("cluster \(original ?? "") is retired, and holds itself if it backs up to \(location)")
                 lines.append("if that is this machine's own disk, the old nodes cannot see it; keep them off")
             }
-            if answer["isSigned"].boolValue == false {
+            if lifted.isSigned == false {
                 lines.append("this server has no backup key or secrets key, so an original that has one ignores that")
             }
             try session.show(answer) { [lines] in lines.map(TerminalText.sanitized) }
         }
     }
 
-    private func confirmedOriginal(of hold: JSONValue) throws -> String {
+    private func confirmedOriginal(of hold: HoldMessage) throws -> String {
         // The server says why it refuses.
-        guard let id = hold["originalClusterId"].stringValue.map(TerminalText.sanitized),
-            hold["cause"].stringValue != "TRIAL"
+        guard let id = hold.originalClusterID.map(TerminalText.sanitized), hold.cause != "TRIAL"
         else { return confirm ?? "" }
         guard confirm ?? (common.isJSON ? nil : Console.answer(to: "To retire cluster \(id), type its id: ")) == id
         else {

@@ -5,59 +5,51 @@ import Synchronization
 /// The placement of groups and their moves, as a server reports it.
 struct Placement: Sendable {
     let document: JSONValue
+    private let message: PlacementMessage
 
-    private func list(_ name: String) -> [JSONValue] { document.member(name)?.arrayValue ?? [] }
-
-    private func texts(_ name: String) -> [String] {
-        list(name).compactMap(\.stringValue).map { TerminalText.sanitized($0) }
+    init(document: JSONValue) {
+        self.document = document
+        message = document.read(as: PlacementMessage.self)
     }
 
-    private static func nodes(_ names: String..., of item: JSONValue) -> [Int] {
-        names.flatMap { item.member($0)?.arrayValue ?? [] }.compactMap(\.integerValue)
-    }
-
-    private static func cell(_ name: String, of item: JSONValue) -> String {
-        let numbers = item.member(name)?.integerValue.map { [$0] } ?? nodes(name, of: item)
-        return numbers.isEmpty ? "-" : numbers.map { String($0) }.joined(separator: ",")
+    private static func cell(_ nodes: [UInt64]) -> String {
+        nodes.isEmpty ? "-" : nodes.map { String($0) }.joined(separator: ",")
     }
 
     /// How far the copy for a move is; nil while there is none.
-    private static func copy(of move: JSONValue) -> String? {
-        guard let bytes = move.member("copiedBytes")?.int64Value else { return nil }
-        guard let total = move.member("totalBytes")?.int64Value else { return "\(bytes >> 20) MiB prepared" }
+    private static func copy(of move: ListedReplicaMove) -> String? {
+        guard let bytes = move.copiedBytes else { return nil }
+        guard let total = move.totalBytes else { return "\(bytes >> 20) MiB prepared" }
         return "\(bytes >> 20) of \(total >> 20) MiB copied"
     }
 
-    var isSettled: Bool { document.member("isSettled")?.boolValue ?? false }
+    var isSettled: Bool { message.isSettled }
     /// The groups that do not serve yet.
-    var creating: [String] { groups(in: "creating") }
-    var retired: [String] { groups(in: "retired") }
-    var isPaused: Bool { document.member("isPaused")?.boolValue ?? false }
-    var slotsToMove: Int { document.member("slotsToMove")?.integerValue ?? 0 }
-    var leadersToMove: Int { document.member("leadersToMove")?.integerValue ?? 0 }
+    var creating: [Int] { groups(in: "creating") }
+    var retired: [Int] { groups(in: "retired") }
+    var isPaused: Bool { message.isPaused }
+    var slotsToMove: Int { message.slotsToMove }
+    var leadersToMove: Int { message.leadersToMove }
     /// Whether the leaders are spread and the members have the data, too.
     var isAtRest: Bool { isSettled && leadersToMove == 0 && missingData.isEmpty }
-    private var obstacles: [String] { texts("obstacles") }
-    private var missingData: [String] { texts("missingData") }
-    private var underWay: [JSONValue] { list("moves").filter { $0.text("state") == "moving" } }
+    private var obstacles: [String] { message.obstacles.map { TerminalText.sanitized($0) } }
+    private var missingData: [String] { message.missingData.map { TerminalText.sanitized($0) } }
+    private var underWay: [ListedReplicaMove] { message.moves.filter { $0.state == "moving" } }
 
-    private func groups(in state: String) -> [String] {
-        list("groups").filter { $0.text("state") == state }.map { $0.digits("group") }
-    }
+    private func groups(in state: String) -> [Int] { message.groups.filter { $0.state == state }.map(\.group) }
 
-    func isMoving(_ group: Int) -> Bool { underWay.contains { $0.member("group")?.integerValue == group } }
+    func isMoving(_ group: Int) -> Bool { underWay.contains { $0.group == group } }
 
     func groups(on node: NodeArgument) -> [Int] {
-        list("groups").filter { Self.nodes("voters", "learners", of: $0).contains(node.number) }
-            .compactMap { $0.member("group")?.integerValue }
+        message.groups.filter { ($0.voters + $0.learners).contains(UInt64(node.number)) }.map(\.group)
     }
 
     /// What is going on, in one line.
     var progress: String {
-        let count = list("moves").count
+        let count = message.moves.count
         let rest = "\(count) \(count == 1 ? "move" : "moves") to go"
         if let move = underWay.first {
-            return "moving group \(move.digits("group"))\(Self.copy(of: move).map { " (\($0))" } ?? ""); \(rest)"
+            return "moving group \(move.group)\(Self.copy(of: move).map { " (\($0))" } ?? ""); \(rest)"
         }
         if let obstacle = obstacles.first { return obstacle }
         if let group = creating.first { return "creating group \(group)" }
@@ -70,8 +62,8 @@ struct Placement: Sendable {
     }
 
     var summary: [String] {
-        var rules = "\(document.digits("replicationFactor")) replicas of each group"
-        if let delay = document.member("replaceAfterMilliseconds")?.int64Value {
+        var rules = "\(message.replicationFactor) replicas of each group"
+        if let delay = message.replaceAfterMilliseconds {
             rules += "; an absent node is replaced after \(DurationArgument(milliseconds: delay))"
         }
         if isPaused { rules += "; paused" }
@@ -82,35 +74,39 @@ struct Placement: Sendable {
         var table = Table([
             .number("GROUP"), .text("STATE"), .number("SLOTS"), .number("LEADER"), .key("VOTERS"), .key("LEARNERS"),
         ])
-        for group in list("groups") {
-            let state = group.text("state") + (group.member("isPinned")?.boolValue == true ? ", pinned" : "")
-            let cells = ["slots", "leader", "voters", "learners"].map { Self.cell($0, of: group) }
-            table.append([group.digits("group"), state] + cells)
+        for group in message.groups {
+            let state = group.state + (group.isPinned ? ", pinned" : "")
+            let leader: String = group.leader.map { String($0) } ?? "-"
+            table.append([
+                String(group.group), state, String(group.slots), leader, Self.cell(group.voters),
+                Self.cell(group.learners),
+            ])
         }
         return table
     }
 
     var nodeTable: Table {
         var table = Table([.number("NODE"), .text("STATE"), .number("REPLICAS"), .number("LEADS")])
-        for node in list("nodes") {
-            table.append([node.digits("nodeId"), node.text("state"), node.digits("replicas"), node.digits("leads")])
+        for node in message.nodes {
+            table.append([String(node.nodeID), node.state, String(node.replicas), String(node.leads)])
         }
         return table
     }
 
     var moveTable: Table {
         var table = Table([.number("GROUP"), .key("FROM"), .key("TO"), .number("BEHIND"), .text("STATE")])
-        for move in list("moves") {
-            let state = move.text("state") + (Self.copy(of: move).map { ", \($0)" } ?? "")
-            table.append(["group", "from", "to", "behind"].map { Self.cell($0, of: move) } + [state])
+        for move in message.moves {
+            let state = move.state + (Self.copy(of: move).map { ", \($0)" } ?? "")
+            let behind: String = move.behind.map { String($0) } ?? "-"
+            table.append([String(move.group), Self.cell(move.from), Self.cell(move.to), behind, state])
         }
         return table
     }
 
     var slotMoveTable: Table {
         var table = Table([.number("SLOTS"), .number("FROM GROUP"), .number("TO GROUP"), .text("STATE")])
-        for move in list("slotMoves") {
-            table.append(["slots", "from", "to"].map { move.digits($0) } + [move.text("state")])
+        for move in message.slotMoves {
+            table.append([String(move.slots), String(move.from), String(move.to), move.state])
         }
         return table
     }
@@ -152,9 +148,7 @@ extension Session {
     }
 
     func pauseMoves(_ isPaused: Bool) async throws {
-        var body = JSONFields()
-        body["isPaused"] = .bool(isPaused)
-        try await connection.send(.changePlacement("pause", body))
+        try await connection.send(.changePlacement("pause", MovesPauseRequest(isPaused: isPaused)))
         try showPlan(await placement())
     }
 
@@ -167,12 +161,11 @@ extension Session {
         let access = try await connection.send(request(.get, path: path, nil, about: "node \(node)"))
         try await pursue(.removeMember(node), "removing node \(node)")
         guard !isJSON else { return access }
-        var lines = (access.member("revokedByRemoval")?.arrayValue ?? []).map {
-            "Revoked the token \($0.stringValue ?? "") of its runner."
-        }
-        let items = access.member("items")?.arrayValue ?? []
+        let listed = access.read(as: MachineAccessList.self)
+        var lines = listed.revokedByRemoval.map { "Revoked the token \($0) of its runner." }
+        let items = listed.items
         if !items.isEmpty { lines.append("If the machine of node \(node) may be in wrong hands, it still has:") }
-        lines += items.flatMap { ["  - \($0.text("description"))", "    Fix: \($0.text("remedy"))"] }
+        lines += items.flatMap { ["  - \($0.description)", "    Fix: \($0.remedy)"] }
         for line in lines { Console.note(TerminalText.sanitized(line)) }
         return access
     }

@@ -35,9 +35,10 @@ struct QuarantineListCommand: AsyncParsableCommand {
     func run() async throws {
         try await self.common.perform(watch) { session in
             let answer = try await session.connection.send(.quarantines)
-            let unknown = (answer.member("unknownGroups")?.arrayValue ?? []).compactMap(\.integerValue)
+            let listing = answer.read(as: QuarantineListing.self)
+            let unknown = listing.unknownGroups ?? []
             try session.show(answer) {
-                let lines = Self.lines(answer, width: session.terminal.width)
+                let lines = Self.lines(listing.items, width: session.terminal.width)
                 return lines.isEmpty && unknown.isEmpty ? ["nothing is quarantined"] : lines
             }
             guard !unknown.isEmpty else { return }
@@ -46,12 +47,12 @@ struct QuarantineListCommand: AsyncParsableCommand {
         }
     }
 
-    private static func lines(_ answer: JSONValue, width: Int?) -> [String] {
+    private static func lines(_ items: [ListedQuarantine], width: Int?) -> [String] {
         var table = Table([.key("SUBJECT"), .number("GROUP"), .key("INCIDENT"), .time("SINCE"), .message("REASON")])
-        for item in answer.member("items")?.arrayValue ?? [] {
+        for item in items {
             table.append([
-                item.text("subject"), item.digits("group"), item.text("incidentKey"),
-                TerminalText.timestamp(item.text("quarantinedAt")), "\(item.text("title")): \(item.text("reason"))",
+                item.subject, "\(item.group)", item.incidentKey ?? "", TerminalText.timestamp(item.quarantinedAt),
+                "\(item.title): \(item.reason)",
             ])
         }
         return table.lines(fitting: width)

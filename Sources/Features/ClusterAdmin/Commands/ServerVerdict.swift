@@ -31,14 +31,14 @@ struct ServerVerdict: Equatable, Sendable {
 }
 
 extension ServerVerdict {
-    /// Nil if the document has none, as those of release 0.5.0.
-    init?(_ document: JSONValue) {
-        guard let word = Word(rawValue: document.text("verdict")) else { return nil }
-        self.init(word: word, findings: Self.findings(in: document))
+    /// Nil if the message has none, as those of release 0.5.0.
+    init?(_ message: ClusterVerdictMessage) {
+        guard let word = Word(rawValue: message.verdict) else { return nil }
+        self.init(word: word, findings: Self.findings(in: message))
     }
 
-    static func findings(in document: JSONValue) -> [String] {
-        (document.member("findings")?.arrayValue ?? []).map { TerminalText.sanitized($0.text("text")) }
+    static func findings(in message: ClusterVerdictMessage) -> [String] {
+        message.findings.map { TerminalText.sanitized($0.text) }
     }
 
     /// Through Camunda's routes, which earlier releases and other servers have too, and which need no login. No request

@@ -62,7 +62,8 @@ struct StatusCommand: AsyncParsableCommand {
 
     private static func read(_ connection: ServerConnection) async throws -> ClusterStatus {
         // No request is retried on 503, since unavailability is the result to report.
-        let said = (try? await connection.exchange(.clusterVerdict).document()).flatMap { ServerVerdict($0) }
+        let answer = try? await connection.exchange(.clusterVerdict).document()
+        let said = answer.flatMap { ServerVerdict($0.read(as: ClusterVerdictMessage.self)) }
         var verdict = if let said { said } else { try await ServerVerdict(askingPlainly: connection) }
         let topology = try await connection.exchange(.topology)
         switch ResponseOutcome(topology, to: .topology) {

@@ -13,7 +13,6 @@ import struct HTTPAPI.Problem
 
 /// The faults that a node does to itself for a drill.
 enum FaultRoutes {
-    private static let secondsBounds: ClosedRange<Int64> = 1...300
     private static let sendingLimit = Duration.seconds(15)
     /// Lets the drill watch the fault begin.
     private static let delay = Duration.milliseconds(250)
@@ -24,25 +23,20 @@ enum FaultRoutes {
             "/thalweg/v1/drill-faults",
             "List the faults of drills, and why this node would refuse them",
             needs: .cluster(.readSystem),
-            gives: ["items": [["fault": .text, "obstacle": .text.orNull]]]
+            gives: ItemList<ListedNodeFault>.shape
         ) { call in
-            .object { writer in
-                writer.objects("items", NodeFault.allCases) { writer, fault in
-                    writer.member("fault", fault.rawValue)
-                    writer.optionalMember("obstacle", fault.obstacle(call.services[FaultHost.self]))
-                }
-            }
+            let host = call.services[FaultHost.self]
+            return .message(
+                ItemList(NodeFault.allCases.map { ListedNodeFault(fault: $0.rawValue, obstacle: $0.obstacle(host)) })
+            )
         },
         Route(
             .POST,
             "/thalweg/v1/drills/{drillKey}/faults",
             "Have this node inject a fault for a running drill",
             needs: .administrator,
-            takes: [
-                "fault": .words(NodeFault.allCases.map(\.rawValue)), "nodeId": .node,
-                "seconds?": .integer(in: secondsBounds),
-            ],
-            gives: ["alarmId": .text, "channels": [.text]],
+            takes: FaultInjection.shape,
+            gives: FaultAlarm.shape,
             note: "409 without `--allow-drill-faults`, or unless the cluster can do without the node",
             handler: inject
         ),
@@ -55,15 +49,13 @@ enum FaultRoutes {
     @Sendable
     private static func inject(_ call: Call) async throws -> Response {
         let key = try call.key("drillKey")
-        let body = try call.object()
+        let body = try call.message(FaultInjection.self)
         let health = try call.health()
-        let name = try body.requiredString("fault")
+        let (name, wanted, seconds) = (body.fault, body.nodeID, body.seconds)
         guard let fault = NodeFault(rawValue: name) else {
             let known = NodeFault.allCases.map(\.rawValue).joined(separator: ", ")
             throw Problem.invalid("'fault' must be one of \(known), not \(Problem.quoted(name))")
         }
-        let seconds = try body.integer("seconds", in: secondsBounds) ?? secondsBounds.lowerBound
-        let wanted = try body.requiredInteger("nodeId", in: 1...UInt64(Int32.max))
         let picture = health.picture
         guard picture.observer.rawValue == wanted else {
             throw refusal("This is node \(picture.observer). Send the request to node \(wanted), not through a proxy")
@@ -75,14 +67,12 @@ enum FaultRoutes {
         let home = fault == .switchOver ? try homeSites(picture) : nil
         _ = try await call.submitFurther(Command(RenewDrill(key, lease: 0, homeSites: home)))
         let alarm = health.drillAlarm(of: picture.observer)
-        let answer = JSONValue(members: [
-            "alarmId": .string(alarm.id), "channels": .array(alarm.channels.map { .string($0) }),
-        ])
+        let answer = FaultAlarm(alarmID: alarm.id, channels: alarm.channels)
         switch fault {
-        case .switchOver: return .json(answer)
+        case .switchOver: return .message(answer)
         case .outside:
             _ = await notices.announce(seconds: seconds)
-            return .json(answer)
+            return .message(answer)
         case .crash, .silence, .restart:
             if call.services[HoldService.self]?.hold.isHeld == true {
                 throw refusal("Node \(wanted) is not ready: it is held")
@@ -103,10 +93,10 @@ enum FaultRoutes {
     }
 
     /// Calls `then` once the response has left, and so its audit entry is written, or once it is clear that it has not.
-    private static func response(_ answer: JSONValue, then: @escaping @Sendable (_ isSent: Bool) async -> Void)
+    private static func response(_ answer: FaultAlarm, then: @escaping @Sendable (_ isSent: Bool) async -> Void)
         -> Response
     {
-        let bytes = answer.serialized()
+        let bytes = answer.json.serialized()
         let (sent, signal) = AsyncStream<Bool>.makeStream()
         Task {
             try? await Task.sleep(for: sendingLimit)

@@ -4,14 +4,12 @@ import Basics
 import DrillsModel
 import Gateway
 import HTTPAPI
-import JSON
 import Node
 import StateMachine
 
 /// Restarts and upgrades in turn. A client begins one, and asks for steps until it has ended.
 enum RestartRoutes {
     private static let root = "/thalweg/v1/cluster/restarts"
-    private static let options: Shape = ["acceptPause? keepLevel? nodesOnly?": .boolean]
     /// In milliseconds. The longer one lasts while the client may have no node to ask.
     private static let lease: Int64 = 30_000
     private static let longLease: Int64 = 300_000
@@ -23,11 +21,8 @@ enum RestartRoutes {
             "Check all nodes, and begin to restart them and the runners in turn",
             needs: .administrator,
             audit: .cluster.action("CREATE"),
-            takes: options.and(["isUpgrade? dryRun?": .boolean]),
-            gives: [
-                "drillKey?": .key, "version": .text, "isNeeded restartsNodes pauses isLevelKept": .boolean,
-                "notes": [.text],
-            ],
+            takes: RestartBeginning.shape,
+            gives: RestartOutlook.shape,
             note: "409 while a drill or a restart runs, and `NOT_READY` while a voter is down or a node is behind. "
                 + "To stop it, end its drill as `ABORTED`",
             handler: begin
@@ -38,12 +33,8 @@ enum RestartRoutes {
             "Take the next step of a restart that is safe now",
             needs: .administrator,
             audit: .cluster.folded,
-            takes: options,
-            gives: [
-                "state": .words(["WAITING", "RESTARTING", "DONE", "FAILED"]), "message": .text,
-                "completed total featureLevel": .integer, "isLevelKept": .boolean, "restartedRunners notes": [.text],
-                "awaitedJobs?": .text,
-            ],
+            takes: RestartTerms.shape,
+            gives: RestartStepMessage.shape,
             note: "Repeat it every second, with the same options. After 30 seconds without one, the restart ends",
             handler: step
         ),
@@ -53,7 +44,7 @@ enum RestartRoutes {
             "Finish an upgrade: let the feature level rise",
             needs: .administrator,
             audit: .cluster.action("UPDATE"),
-            gives: ["featureLevel": .integer],
+            gives: RisingLevel.shape,
             note: "Returns the level that the cluster rises to. 409 unless all nodes respond and run one release",
             handler: finish
         ),
@@ -65,31 +56,29 @@ enum RestartRoutes {
 
     @Sendable
     private static func begin(_ call: Call) async throws -> Response {
-        let body = try call.object(isRequired: false)
-        let purpose: RestartPlan.Purpose = try body.bool("isUpgrade") == true ? .upgrade : .restart
-        let (isDryRun, keepsLevel) = (try body.bool("dryRun") == true, try body.bool("keepLevel") == true)
-        let acceptsPause = try body.bool("acceptPause") == true
-        guard purpose == .upgrade || !keepsLevel else { throw Problem.invalid("'keepLevel' needs 'isUpgrade'") }
+        let body = try call.message(RestartBeginning.self, isRequired: false)
+        let purpose: RestartPlan.Purpose = body.isUpgrade ? .upgrade : .restart
+        let (isDryRun, terms) = (body.isDryRun, body.terms)
+        guard purpose == .upgrade || !terms.keepsLevel else { throw Problem.invalid("'keepLevel' needs 'isUpgrade'") }
         call.note?.set(description: isDryRun ? "check for a cluster \(purpose)" : "cluster \(purpose)")
         var survey = try RestartSurvey(call, purpose)
         await survey.askNodes(RestartQuestion(checks: true))
         if let objection = survey.plan.objection { throw refusal(objection) }
         if let delay = survey.plan.delay { throw refusal(delay, title: "NOT_READY") }
-        if try body.bool("nodesOnly") != true { try await survey.readRunners(since: .max) }
+        if terms.isNodesOnly != true { try await survey.readRunners(since: .max) }
         let pauses = survey.health.picture.lacksSpareVoter && survey.plan.hasPendingNodes
-        guard isDryRun || acceptsPause || !pauses else {
+        guard isDryRun || terms.acceptsPause || !pauses else {
             throw refusal("With fewer than three voters, work pauses while a node restarts. Set 'acceptPause'")
         }
-        let key = isDryRun ? nil : try await record(purpose, call)
-        return .object { [survey] writer in
-            if let key { writer.keyMember("drillKey", key) }
-            writer.member("version", survey.plan.nodes.compactMap(\.report?.installed).first?.version ?? "")
-            writer.member("isNeeded", survey.plan.hasPendingNodes || survey.hasReplacedRunner)
-            writer.member("restartsNodes", survey.plan.hasPendingNodes)
-            writer.member("pauses", pauses)
-            writer.member("isLevelKept", survey.plan.isLevelKept)
-            writer.stringsMember("notes", survey.notes)
-        }
+        var outlook = RestartOutlook()
+        if !isDryRun { outlook.drillKey = String(try await record(purpose, call).rawValue) }
+        outlook.version = survey.plan.nodes.compactMap(\.report?.installed).first?.version ?? ""
+        outlook.isNeeded = survey.plan.hasPendingNodes || survey.hasReplacedRunner
+        outlook.restartsNodes = survey.plan.hasPendingNodes
+        outlook.pauses = pauses
+        outlook.isLevelKept = survey.plan.isLevelKept
+        outlook.notes = survey.notes
+        return .message(outlook)
     }
 
     private static func record(_ purpose: RestartPlan.Purpose, _ call: Call) async throws -> Key {
@@ -111,9 +100,7 @@ enum RestartRoutes {
     @Sendable
     private static func step(_ call: Call) async throws -> Response {
         let key = try call.key("drillKey")
-        let body = try call.object(isRequired: false)
-        let acceptsPause = try body.bool("acceptPause") == true
-        let keepsLevel = try body.bool("keepLevel") == true
+        let terms = try call.message(RestartTerms.self, isRequired: false)
         let view = View.drill
         let search = SearchRequest(view: view, filter: view.equals("drillKey", .integer(key.rawValue)))
         guard let row = try await call.backend.queries.search(search, consistency: .linearizable).rows.first,
@@ -123,24 +110,26 @@ enum RestartRoutes {
         let hasPassed = row.text("state", of: view) == DrillState.passed.word
         if !hasPassed { _ = try await call.submitFurther(Command(RenewDrill(key, lease: lease))) }
         var survey = try RestartSurvey(call, purpose, key: key)
-        let keeps = keepsLevel && purpose == .upgrade && !hasPassed
+        let keeps = terms.keepsLevel && purpose == .upgrade && !hasPassed
         await survey.askNodes(RestartQuestion(key: survey.plan.key, keepsLevel: keeps ? true : nil))
-        if try body.bool("nodesOnly") != true {
+        if terms.isNodesOnly != true {
             try await survey.readRunners(since: row.integer("startDate", of: view) ?? 0)
         }
         let (state, message) =
-            hasPassed ? ("DONE", "") : try await take(survey, key: key, acceptsPause: acceptsPause, call)
-        return .object { [survey] writer in
-            writer.member("state", state)
-            writer.member("message", message)
-            writer.member("completed", survey.plan.completed)
-            writer.member("total", survey.plan.total)
-            writer.stringsMember("restartedRunners", survey.plan.runners.filter(\.hasRestarted).map(\.name).sorted())
-            writer.member("featureLevel", survey.plan.level)
-            writer.member("isLevelKept", survey.plan.isLevelKept)
-            writer.stringsMember("notes", survey.notes)
-            if let jobs = survey.awaitedJobs { writer.member("awaitedJobs", jobs) }
-        }
+            hasPassed ? ("DONE", "") : try await take(survey, key: key, acceptsPause: terms.acceptsPause, call)
+        return .message(
+            RestartStepMessage(
+                state: state,
+                message: message,
+                completed: survey.plan.completed,
+                total: survey.plan.total,
+                restartedRunners: survey.plan.runners.filter(\.hasRestarted).map(\.name).sorted(),
+                featureLevel: survey.plan.level,
+                isLevelKept: survey.plan.isLevelKept,
+                notes: survey.notes,
+                awaitedJobs: survey.awaitedJobs
+            )
+        )
     }
 
     private static func take(_ survey: RestartSurvey, key: Key, acceptsPause: Bool, _ call: Call) async throws
@@ -209,6 +198,8 @@ enum RestartRoutes {
                 }
             }
         }
-        return .json(JSONValue(members: ["featureLevel": .int(Int64(survey.plan.commonLevel))]))
+        var rising = RisingLevel()
+        rising.featureLevel = survey.plan.commonLevel
+        return .message(rising)
     }
 }

@@ -1,6 +1,6 @@
 import Basics
 package import CommandLineClient
-package import JSON
+import JSON
 import ProcessKit
 import Synchronization
 
@@ -61,15 +61,14 @@ package struct RestartInTurn: Sendable {
 
     /// Checks every node, and asks to accept a pause if there will be one. Changes nothing.
     @discardableResult
-    package mutating func check() async throws -> JSONValue {
+    package mutating func check() async throws -> RestartOutlook {
         let answer = try await begin(isDryRun: true)
-        if answer.member("pauses")?.boolValue == true { try confirmPause() }
+        if answer.pauses { try confirmPause() }
         return answer
     }
 
-    /// - Returns: the last step, with the names of what was restarted.
-    package func run() async throws -> JSONValue {
-        let key = try await begin(isDryRun: false).text("drillKey")
+    package func run() async throws -> RestartSummary {
+        let key = try await begin(isDryRun: false).drillKey ?? ""
         let interrupts = Interrupts.stream()
         do {
             return try await race {
@@ -80,8 +79,8 @@ package struct RestartInTurn: Sendable {
                 }
             }
         } catch {
-            var body = JSONFields(texts: ["state": "ABORTED"])
-            body["report"] = JSONFields(texts: ["failure": (error as? ClientFailure)?.message]).value
+            let report = JSONFields(texts: ["failure": (error as? ClientFailure)?.message]).value
+            let body = JSONFields(DrillEnding(state: "ABORTED", report: report.serialized()))
             var request = APIRequest(.post, "drills", key, "report", root: APIRequest.ownRoot, body: body, about: "it")
             request.timeout = .seconds(5)
             // If no node takes this, the restart's lease ends it.
@@ -91,34 +90,31 @@ package struct RestartInTurn: Sendable {
     }
 
     /// What is left for the operator to do, as lines.
-    package static func warnings(in answer: JSONValue) -> [String] {
-        (answer.member("notes")?.arrayValue ?? []).compactMap(\.stringValue).map {
-            "Warning: " + TerminalText.sanitized($0)
-        }
+    package static func warnings(in notes: [String]) -> [String] {
+        notes.map { "Warning: " + TerminalText.sanitized($0) }
     }
 
-    package static func summary(of result: JSONValue) -> [String] {
-        let count = (result.member("restarted")?.arrayValue ?? []).count { $0.stringValue?.hasPrefix("node ") == false }
+    package static func summary(of result: RestartSummary) -> [String] {
+        let count = result.restarted.count { !$0.hasPrefix("node ") }
         let runners = count == 0 ? "" : " and \(count) runner\(count == 1 ? "" : "s")"
-        return ["\(nodes(in: result))\(runners) have restarted"] + warnings(in: result)
+        return ["\(nodes(in: result.notes))\(runners) have restarted"] + warnings(in: result.notes)
     }
 
     /// What to call the nodes that have taken part.
-    package static func nodes(in result: JSONValue) -> String {
-        warnings(in: result).contains { $0.hasPrefix("Warning: node ") } ? "the reachable nodes" : "all nodes"
+    package static func nodes(in notes: [String]) -> String {
+        warnings(in: notes).contains { $0.hasPrefix("Warning: node ") } ? "the reachable nodes" : "all nodes"
     }
 
-    private func request(_ path: String, _ more: KeyValuePairs<String, Bool> = [:]) -> APIRequest {
-        var body = JSONFields()
-        body["acceptPause"] = .bool(acceptsPause)
-        body["keepLevel"] = .bool(keepsLevel)
-        if isNodesOnly { body["nodesOnly"] = .bool(true) }
-        for (name, value) in more { body[name] = .bool(value) }
-        return APIRequest(
+    private var terms: RestartTerms {
+        RestartTerms(acceptsPause: acceptsPause, keepsLevel: keepsLevel, isNodesOnly: isNodesOnly ? true : nil)
+    }
+
+    private func request(_ path: String, _ body: some JSONConvertible) -> APIRequest {
+        APIRequest(
             method: .post,
             root: APIRequest.ownRoot,
             path: "/cluster/restarts" + path,
-            body: .json(body.value),
+            body: .json(JSONValue(body)),
             // A check runs the installed program on every node.
             timeout: .seconds(path.isEmpty ? 90 : 20),
             subject: "the cluster"
@@ -142,8 +138,8 @@ package struct RestartInTurn: Sendable {
         return try last.get()
     }
 
-    private func begin(isDryRun: Bool) async throws -> JSONValue {
-        let request = request("", ["isUpgrade": isUpgrade, "dryRun": isDryRun])
+    private func begin(isDryRun: Bool) async throws -> RestartOutlook {
+        let request = request("", RestartBeginning(terms: terms, isUpgrade: isUpgrade, isDryRun: isDryRun))
         let patience = min(options.timeout.duration, Self.readinessPatience)
         let deadline = ContinuousClock.now + patience
         return try await session.withProgress({ "checking the nodes" }) {
@@ -153,7 +149,7 @@ package struct RestartInTurn: Sendable {
                 let response = try await send(request)
                 let problem = Problem(response)
                 switch problem.status {
-                case 200: return try response.document()
+                case 200: return try response.document().read(as: RestartOutlook.self)
                 case 409 where problem.title != "NOT_READY": throw ClientFailure.refused(problem.detail)
                 case 409:
                     if isLast { throw ClientFailure.refused("\(problem.detail). Repair that, and try again") }
@@ -167,21 +163,19 @@ package struct RestartInTurn: Sendable {
     }
 
     /// A step that has got no response is a reason to wait, since the nodes are restarting.
-    private func step(_ request: APIRequest) async throws -> JSONValue {
-        func waiting(_ reason: String) -> JSONValue {
-            JSONFields(texts: ["state": "WAITING", "message": reason]).value
-        }
+    private func step(_ request: APIRequest) async throws -> RestartStepMessage {
+        func waiting(_ reason: String) -> RestartStepMessage { RestartStepMessage(state: "WAITING", message: reason) }
         let response: ServerResponse
         do { response = try await send(request) } catch let failure as ClientFailure { return waiting(failure.message) }
-        guard response.status != 200 else { return try response.document() }
+        guard response.status != 200 else { return try response.document().read(as: RestartStepMessage.self) }
         let failure = Problem(response).failure(for: request)
         // Release 0.5.0 answers with 500 while work pauses.
         guard [404, 429, 500].contains(response.status) || response.status >= 502 else { throw failure }
         return waiting(failure.message)
     }
 
-    private func steps(of key: String) async throws -> JSONValue {
-        let request = request("/\(key.percentEncoded)/step")
+    private func steps(of key: String) async throws -> RestartSummary {
+        let request = request("/\(key.percentEncoded)/step", terms)
         let label = Mutex("restarting")
         return try await session.withProgress({ label.withLock { $0 } }) {
             var (turns, awaitedJobs) = ([String](), "")
@@ -189,15 +183,15 @@ package struct RestartInTurn: Sendable {
             var deadline = ContinuousClock.now + options.timeout.duration
             while true {
                 let step = try await step(request)
-                let (state, message) = (step.text("state"), TerminalText.sanitized(step.text("message")))
+                let (state, message) = (step.state, TerminalText.sanitized(step.message))
                 switch state {
                 case "DONE":
-                    var result = JSONFields()
+                    var result = RestartSummary()
                     // A runner may have been left out after its turn had begun.
-                    let runners = step.member("restartedRunners")?.arrayValue ?? []
-                    result["restarted"] = .array(turns.filter { $0.hasPrefix("node ") }.map { .string($0) } + runners)
-                    for name in ["featureLevel", "isLevelKept", "notes"] { result[name] = step.member(name) }
-                    return result.value
+                    result.restarted = turns.filter { $0.hasPrefix("node ") } + step.restartedRunners
+                    (result.featureLevel, result.isLevelKept) = (step.featureLevel, step.isLevelKept)
+                    result.notes = step.notes
+                    return result
                 case "FAILED":
                     throw ClientFailure.refused(
                         "\(message.hasSuffix(".") ? message : message + ".") No further node was restarted"
@@ -206,11 +200,11 @@ package struct RestartInTurn: Sendable {
                     turns.append(message)
                     reminder = .now + Self.reminderInterval
                     deadline = .now + options.timeout.duration
-                    let place = "\((step.member("completed")?.integerValue ?? 0) + 1) of \(step.digits("total"))"
+                    let place = "\(step.completed + 1) of \(step.total)"
                     try say("restarting \(message) (\(place))")
                 default: break
                 }
-                let jobs = TerminalText.sanitized(step.text("awaitedJobs"))
+                let jobs = TerminalText.sanitized(step.awaitedJobs ?? "")
                 if !jobs.isEmpty {
                     // Jobs have time limits of their own.
                     deadline = .now + options.timeout.duration

@@ -11,7 +11,7 @@ enum ChannelRoutes {
             "Add, change or remove an alarm channel",
             needs: .administrator,
             takes: ["set?": .variables, "remove?": .boolean, "site?": .name],
-            gives: SettingsRoutes.list,
+            gives: SettingsOverview.shape,
             note: "`set` has the properties that change, and null removes one. 400 for a channel that runs a command",
             handler: edit
         )

@@ -9,7 +9,6 @@ import System
 
 /// A request to change settings, with everything checked that needs no node.
 struct SettingsChange {
-    private static let listLimit = 200
     private static let valueBytes = 2_048
     private static let fileBytes = 128 << 10
 
@@ -19,12 +18,12 @@ struct SettingsChange {
     private let layers: OptionLayers
 
     init(_ call: Call, layers: OptionLayers) throws {
-        let body = try call.object()
+        let body = try call.message(SettingsEdit.self)
         self.layers = layers
-        site = try body.string("site")
-        removed = try body.strings("unset", limit: Self.listLimit) ?? []
-        for item in try body.objects("set", limit: Self.listLimit) ?? [] {
-            let (name, value) = (try item.requiredString("name"), try item.string("value") ?? "")
+        site = body.site
+        removed = body.unset ?? []
+        for item in body.set ?? [] {
+            let (name, value) = (item.name, item.value)
             try add(name, value, call)
             if name == AlarmDocument.setting {
                 try AlarmDocument.checkPatterns(in: value, kinds: SettingsRoutes.keeper(of: call).alarmKinds)

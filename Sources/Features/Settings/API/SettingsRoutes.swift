@@ -3,7 +3,6 @@ import CommandParsing
 import FeatureKit
 import Gateway
 import HTTPAPI
-import JSON
 import Node
 import SettingsModel
 import StateMachine
@@ -13,24 +12,14 @@ import System
 enum SettingsRoutes {
     private static let path = "/thalweg/v1/settings"
 
-    private static let inForce: Shape = [
-        "nodeId": .node, "value": .text.orNull, "source": .words(LayeredValue.Source.allCases.map(\.rawValue)),
-        "needsRestart": .boolean,
-    ]
-    private static let site: Shape = ["site value": .text, "values": [.text]]
-    private static let item: Shape = [
-        "name description": .text, "form": .words(["value", "file", "secretFile"]), "value": .text.orNull,
-        "sites": [site], "nodes": [inForce], "values": [.text], "default": .text.orNull,
-        "isFlag isRepeatable": .boolean,
-    ]
-    static let list: Shape = [
-        "items": [item], "nodes": [["nodeId": .node, "site problem": .text.orNull, "isReachable": .boolean]],
-        "warnings? deletions?": [.text], "alarmChannels": [.variables],
-    ]
-    private static let request: Shape = ["set?": [["name value": .text]], "unset?": [.text], "site?": .name]
-
     static let routes: [Route] = [
-        Route(.GET, path, "List the settings, and each node's values in force", needs: .administrator, gives: list) {
+        Route(
+            .GET,
+            path,
+            "List the settings, and each node's values in force",
+            needs: .administrator,
+            gives: SettingsOverview.shape
+        ) {
             try await overview($0)
         },
         Route(
@@ -38,8 +27,8 @@ enum SettingsRoutes {
             path,
             "Set and unset settings, for all nodes or for one site",
             needs: .administrator,
-            takes: request,
-            gives: list,
+            takes: SettingsEdit.shape,
+            gives: SettingsOverview.shape,
             note: "For an option that names a file, `value` is the content. 400 if a node's trial of it fails"
         ) { call in
             let notes = try await change(call, isTrial: false)
@@ -51,11 +40,11 @@ enum SettingsRoutes {
             "Try a change of settings without saving it",
             needs: .administrator,
             audit: .cluster.readOnly,
-            takes: request,
-            gives: ["warnings deletions": [.text]],
+            takes: SettingsEdit.shape,
+            gives: SettingsNotes.shape,
             note: "`deletions` says what a shorter retention would delete"
         ) {
-            .json(.object(try await change($0, isTrial: true).object))
+            .message(try await change($0, isTrial: true))
         },
     ]
 
@@ -64,20 +53,7 @@ enum SettingsRoutes {
         return keeper
     }
 
-    /// What an administrator should know of a change that is not refused.
-    struct Notes {
-        var warnings: [String] = []
-        var deletions: [String] = []
-
-        var object: JSONObject {
-            var object = JSONObject()
-            object.set("warnings", .array(warnings.map { .string($0) }))
-            object.set("deletions", .array(deletions.map { .string($0) }))
-            return object
-        }
-    }
-
-    private static func change(_ call: Call, isTrial: Bool) async throws -> Notes {
+    private static func change(_ call: Call, isTrial: Bool) async throws -> SettingsNotes {
         let keeper = try keeper(of: call)
         let change = try SettingsChange(call, layers: keeper.local.layers)
         call.note?.set(entity: "settings")
@@ -92,11 +68,11 @@ enum SettingsRoutes {
 
     /// Has every node try the change. Saving it fails if the settings are no longer `current`.
     static func apply(_ change: SettingsChange, to current: StoredSettings, _ call: Call, isTrial: Bool) async throws
-        -> Notes
+        -> SettingsNotes
     {
         let keeper = try keeper(of: call)
         let next = try change.applied(to: current)
-        guard next.entries != current.entries else { return Notes() }
+        guard next.entries != current.entries else { return SettingsNotes() }
         guard try next.json().count < SettingsFolder.byteLimit else {
             throw Problem.invalid("All settings together must be smaller than 1 MiB. Unset some")
         }
@@ -110,7 +86,8 @@ enum SettingsRoutes {
             )
         )
         try refuse(change, for: answers)
-        var notes = Notes(warnings: merged(answers, \.warnings), deletions: merged(answers, \.deletions))
+        var notes = SettingsNotes()
+        (notes.warnings, notes.deletions) = (merged(answers, \.warnings), merged(answers, \.deletions))
         if change.turnsOnTenants { notes.warnings += try await call.prepareTenants(isTrial: isTrial) }
         if change.asksForFiveVoters, keeper.node.members.count < 5 {
             notes.warnings.append("the cluster survives two failures only once it has five nodes; add machines")
@@ -158,7 +135,7 @@ enum SettingsRoutes {
         throw Problem.invalid("The change is refused, as node \(node) could not start or work with it: \(reason)")
     }
 
-    static func overview(_ call: Call, _ notes: Notes? = nil) async throws -> Response {
+    static func overview(_ call: Call, _ notes: SettingsNotes? = nil) async throws -> Response {
         let keeper = try keeper(of: call)
         var answers = await keeper.askAll(SettingsQuestion(isFresh: true))
         // After a save, a node that is behind would report that it needs no restart.
@@ -176,46 +153,45 @@ enum SettingsRoutes {
         let sites = keeper.node.sites
         let nodes = Set(keeper.node.members + [keeper.node.node]).sorted().map { node in
             let report = reports[node.rawValue]
-            return JSONValue(members: [
-                "nodeId": .int(Int64(node.rawValue)), "site": text(report?.site ?? sites[node]),
-                "isReachable": .bool(report != nil), "problem": text(report?.problem),
-            ])
+            return SettingsNodeItem(
+                nodeID: node.rawValue,
+                site: report?.site ?? sites[node],
+                isReachable: report != nil,
+                problem: report?.problem
+            )
         }
-        let items = layers.declarations.sorted { $0.name < $1.name }.map { item($0, in: stored, reports) }
-        var result = notes?.object ?? JSONObject()
-        result.set("items", .array(items))
-        result.set("nodes", .array(nodes))
-        result.set("alarmChannels", .array(AlarmDocument.shownChannels(in: stored, kinds: keeper.alarmKinds, call)))
-        return .json(.object(result))
+        var overview = SettingsOverview()
+        (overview.warnings, overview.deletions) = (notes?.warnings, notes?.deletions)
+        overview.items = layers.declarations.sorted { $0.name < $1.name }.map { item($0, in: stored, reports) }
+        overview.nodes = nodes
+        overview.alarmChannels = AlarmDocument.shownChannels(in: stored, kinds: keeper.alarmKinds, call)
+        return .message(overview)
     }
 
     private static func item(_ setting: SettingDeclaration, in stored: StoredSettings, _ reports: [UInt64: NodeReport])
-        -> JSONValue
+        -> ListedSetting
     {
-        func values(_ entry: StoredSettings.Entry?) -> JSONValue {
-            guard let entry, setting.traits.form == .value else { return .array([]) }
-            return .array(entry.values.map { .string($0) })
+        func values(_ entry: StoredSettings.Entry?) -> [String] {
+            setting.traits.form == .value ? entry?.values ?? [] : []
         }
-        let sites = stored.entries.filter { $0.name == setting.name && $0.site != nil }.map {
-            JSONValue(members: ["site": text($0.site), "value": .string(setting.text(of: $0)), "values": values($0)])
+        let entry = stored.entry(setting.name, site: nil)
+        var listed = ListedSetting()
+        (listed.name, listed.description) = (setting.name, setting.option.abstract)
+        listed.form = setting.traits.form.rawValue
+        listed.value = entry.map(setting.text(of:))
+        listed.sites = stored.entries.filter { $0.name == setting.name }.compactMap { entry in
+            entry.site.map { SettingOfSite(site: $0, value: setting.text(of: entry), values: values(entry)) }
         }
-        let nodes = reports.sorted { $0.key < $1.key }.compactMap { node, report in
-            report.items[setting.name].map { item in
-                JSONValue(members: [
-                    "nodeId": .int(Int64(node)), "value": text(item.value), "source": .string(item.source.rawValue),
-                    "needsRestart": .bool(item.needsRestart),
-                ])
-            }
+        for (node, report) in reports.sorted(by: { $0.key < $1.key }) {
+            guard let item = report.items[setting.name] else { continue }
+            var inForce = SettingInForce()
+            (inForce.nodeID, inForce.value) = (node, item.value)
+            (inForce.source, inForce.needsRestart) = (item.source.rawValue, item.needsRestart)
+            listed.nodes.append(inForce)
         }
-        return JSONValue(members: [
-            "name": .string(setting.name), "description": .string(setting.option.abstract),
-            "form": .string(setting.traits.form.rawValue),
-            "value": text(stored.entry(setting.name, site: nil).map(setting.text(of:))), "sites": .array(sites),
-            "nodes": .array(nodes), "values": values(stored.entry(setting.name, site: nil)),
-            "default": text(setting.defaultValue), "isFlag": .bool(setting.option.isFlag),
-            "isRepeatable": .bool(setting.option.isRepeating),
-        ])
+        listed.values = values(entry)
+        listed.defaultValue = setting.defaultValue
+        (listed.isFlag, listed.isRepeatable) = (setting.option.isFlag, setting.option.isRepeating)
+        return listed
     }
-
-    private static func text(_ value: String?) -> JSONValue { value.map { .string($0) } ?? .null }
 }

@@ -3,7 +3,6 @@ package import CommandParsing
 package import DrillsFeature
 import Glibc
 package import JSON
-import ProcessKit
 
 /// `settings`: the options of `serve` that the cluster keeps.
 package struct SettingsCommand: AsyncParsableCommand {
@@ -81,19 +80,13 @@ package struct SettingsCommand: AsyncParsableCommand {
             let pairs = stride(from: 0, to: words.count, by: 2).map { (name: words[$0], value: words[$0 + 1]) }
             try await common.perform { session in
                 let known = SettingsList(try await session.settings(.get, nil))
-                var body = JSONFields(texts: ["site": site])
-                body["set"] = .array(
-                    try pairs.map { name, value in
-                        let text = known.takesFile(name) ? try Self.content(of: value) : value
-                        return JSONFields(texts: ["name": name, "value": text]).value
-                    }
-                )
+                var body = SettingsEdit()
+                body.site = site
+                body.set = try pairs.map { name, value in
+                    SettingAssignment(name, to: known.takesFile(name) ? try Self.content(of: value) : value)
+                }
                 let turns = restart ? await RestartInTurn(session, restartOptions, isNodesOnly: true) : nil
-                let (answer, lines) = try await session.setSettings(
-                    body.value,
-                    names: pairs.map(\.name),
-                    restarting: turns
-                )
+                let (answer, lines) = try await session.setSettings(body, names: pairs.map(\.name), restarting: turns)
                 try session.show(answer) { lines }
             }
         }
@@ -123,9 +116,10 @@ package struct SettingsCommand: AsyncParsableCommand {
 
         func run() async throws {
             try await common.perform { session in
-                var body = JSONFields(texts: ["site": site])
-                body["unset"] = .array(names.map { .string($0) })
-                let answer = try await session.changeSettings(body.value)
+                var body = SettingsEdit()
+                body.site = site
+                body.unset = names
+                let answer = try await session.changeSettings(body)
                 try session.show(answer) { SettingsList(answer).outcome(of: "unset", names, site: site) }
             }
         }
@@ -136,25 +130,25 @@ extension Session {
     /// Saves a change, and puts it into effect if it is given a restart.
     ///
     /// - Returns: the settings afterwards, and what is left to say.
-    package func setSettings(_ body: JSONValue, names: [String], restarting turns: RestartInTurn?) async throws -> (
+    package func setSettings(_ body: SettingsEdit, names: [String], restarting turns: RestartInTurn?) async throws -> (
         answer: JSONValue, lines: [String]
     ) {
         var turns = turns
         try await turns?.check()
         let answer = try await changeSettings(body)
-        let lines = SettingsList(answer).outcome(of: "set", names, site: body.member("site")?.stringValue)
+        let lines = SettingsList(answer).outcome(of: "set", names, site: body.site)
         guard let turns, SettingsList(answer).needsRestart else { return (answer, lines) }
         for line in lines { try turns.say(line) }
         for line in RestartInTurn.summary(of: try await turns.run()) { try turns.say(line) }
         return (try await settings(.get, nil), [])
     }
 
-    package func settings(_ method: APIRequest.Method, _ body: JSONValue?) async throws -> JSONValue {
+    package func settings(_ method: APIRequest.Method, _ body: SettingsEdit?) async throws -> JSONValue {
         try await settings(method, path: "/settings", body)
     }
 
-    package func settings(_ method: APIRequest.Method, path: String, _ body: JSONValue?) async throws -> JSONValue {
-        var request = request(method, path: path, body, about: "the settings")
+    package func settings(_ method: APIRequest.Method, path: String, _ body: SettingsEdit?) async throws -> JSONValue {
+        var request = request(method, path: path, body.map { JSONValue($0) }, about: "the settings")
         guard body != nil else { return try await connection.send(request) }
         request.timeout = .seconds(120)
         return try await withProgress({ "the nodes are trying the settings" }) { [request] in
@@ -163,23 +157,24 @@ extension Session {
     }
 
     /// At a terminal, asks before a change that deletes data.
-    fileprivate func changeSettings(_ body: JSONValue) async throws -> JSONValue {
+    fileprivate func changeSettings(_ body: SettingsEdit) async throws -> JSONValue {
         var shown: [String] = []
-        func warn(of list: String, in answer: JSONValue) {
-            for text in (answer.member(list)?.arrayValue ?? []).compactMap(\.stringValue) where !shown.contains(text) {
+        func warn(of texts: [String]) {
+            for text in texts where !shown.contains(text) {
                 shown.append(text)
                 Console.note("Warning: " + TerminalText.sanitized(text))
             }
         }
         // A script that is started from a terminal mostly has its output redirected.
         if !isJSON, [STDIN_FILENO, STDOUT_FILENO, STDERR_FILENO].allSatisfy({ isatty($0) == 1 }) {
-            warn(of: "deletions", in: try await settings(.post, path: "/settings/check", body))
+            warn(of: try await settings(.post, path: "/settings/check", body).read(as: SettingsNotes.self).deletions)
             guard shown.isEmpty || Console.answer(to: "Save it? (yes/no) ") == "yes" else {
                 throw ClientFailure.refused("nothing was saved")
             }
         }
         let answer = try await settings(.patch, body)
-        if !isJSON { for list in ["deletions", "warnings"] { warn(of: list, in: answer) } }
+        let notes = answer.read(as: SettingsNotes.self)
+        if !isJSON { warn(of: notes.deletions + notes.warnings) }
         return answer
     }
 }

@@ -3,7 +3,6 @@ import Gateway
 import HTTPAPI
 import IdentityFeature
 import Invitations
-import JSON
 import StateMachine
 
 /// Lists and withdraws invitations.
@@ -16,7 +15,7 @@ enum InvitationRoutes {
             path,
             "List the invitations that are still valid",
             needs: .administrator,
-            gives: ["items": [["invitationKey": .key, "invitedBy": .text, "nodesLeft": .integer, "expiresAt": .date]]],
+            gives: ItemList<ListedInvitation>.shape,
             handler: list
         ),
         Route(.DELETE, path + "/{invitationKey}", "Withdraw an invitation", needs: .administrator) {
@@ -26,17 +25,19 @@ enum InvitationRoutes {
 
     @Sendable
     private static func list(_ call: Call) async throws -> Response {
-        var items: [JSONValue] = []
+        var items: [ListedInvitation] = []
         for row in try await unexpired(call) {
             guard try await call.isStillAdministrator(row.invitedBy, issuer: row.issuer) else { continue }
             items.append(
-                JSONValue(members: [
-                    "invitationKey": .string("\(row.id)"), "invitedBy": .string(row.invitedBy),
-                    "nodesLeft": .int(Int64(row.nodes)), "expiresAt": .string(DateTime.text(row.expiresAt.rawValue)),
-                ])
+                ListedInvitation(
+                    invitationKey: "\(row.id)",
+                    invitedBy: row.invitedBy,
+                    nodesLeft: Int(row.nodes),
+                    expiresAt: DateTime.text(row.expiresAt.rawValue)
+                )
             )
         }
-        return .json(JSONValue(members: ["items": .array(items)]))
+        return .message(ItemList(items))
     }
 
     private static func unexpired(_ call: Call) async throws -> [InvitationRecord] {

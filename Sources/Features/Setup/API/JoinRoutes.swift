@@ -5,7 +5,6 @@ import Gateway
 import HTTPAPI
 import IdentityFeature
 import Invitations
-import JSON
 import Node
 import StateMachine
 
@@ -18,11 +17,8 @@ enum JoinRoutes {
             "Create a token with which nodes can join",
             needs: .administrator,
             audit: .cluster.action("CREATE"),
-            takes: [
-                "nodes?": .integer(in: 1...Int64(Invite.nodeLimit)),
-                "expiresInSeconds?": .integer(in: 1...Invite.longestSeconds),
-            ],
-            gives: ["token": .text, "invitationKey": .key, "nodes expiresInSeconds": .integer],
+            takes: InvitationRequest.shape,
+            gives: IssuedInvitation.shape,
             handler: invite
         ),
         Route(
@@ -31,7 +27,7 @@ enum JoinRoutes {
             "Join with a token, as `thalweg cluster setup` does",
             needs: .open,
             audit: .cluster.action("CREATE"),
-            takes: ["secret attempt address": .name, "replaces?": [.text], "isStandby? hasRunner?": .boolean],
+            takes: AdmissionRequest.shape,
             gives: .variables,
             note: "403 unless the token is valid",
             handler: admit
@@ -44,16 +40,15 @@ enum JoinRoutes {
 
     @Sendable
     private static func invite(_ call: Call) async throws -> Response {
-        let body = try call.object(isRequired: false)
-        let nodes = try body.integer("nodes", in: 1...Invite.nodeLimit) ?? 1
-        let seconds = try body.integer("expiresInSeconds", in: 1...Invite.longestSeconds) ?? Invite.longestSeconds
+        let body = try call.message(InvitationRequest.self, isRequired: false)
+        let (nodes, seconds) = (body.nodes ?? 1, body.expiresInSeconds ?? Invite.longestSeconds)
         let keeper = try call.keeper()
         try call.requireFullLogin()
         let secret = SecretHash.randomText(bytes: 16)
         let user = call.access?.subject ?? ""
         var invite = Invite(
             secretDigest: digest(keeper.settings.clusterID, secret),
-            nodes: nodes,
+            nodes: Int32(nodes),
             seconds: seconds,
             by: user
         )
@@ -73,18 +68,15 @@ enum JoinRoutes {
             authority: await keeper.keys.keyring.signer.certificate,
             hasOtherCertificate: keeper.hasOtherCertificate
         )
-        return .object { writer in
-            writer.member("token", token.text)
-            writer.member("invitationKey", "\(key)")
-            writer.member("nodes", Int64(nodes))
-            writer.member("expiresInSeconds", seconds)
-        }
+        return .message(
+            IssuedInvitation(token: token.text, invitationKey: "\(key)", nodes: nodes, expiresInSeconds: seconds)
+        )
     }
 
     /// Every step can be repeated.
     @Sendable
     private static func admit(_ call: Call) async throws -> Response {
-        let newcomer = try Newcomer(call.object())
+        let newcomer = try Newcomer(call.message(AdmissionRequest.self))
         let keeper = try call.keeper()
         let clusterID = keeper.settings.clusterID
         let members = await call.backend.administration.members()
@@ -183,20 +175,20 @@ private struct Newcomer {
     let isStandby: Bool
     let hasRunner: Bool
 
-    init(_ body: RequestObject) throws {
-        secret = try body.requiredString("secret")
-        attempt = try body.requiredString("attempt")
-        let text = try body.requiredString("address")
+    init(_ body: AdmissionRequest) throws {
+        secret = body.secret
+        attempt = body.attempt
+        let text = body.address
         guard let parsed = NodeAddress(text), (try? HostName(parsed.host)) != nil else {
             throw Problem.invalid("'address' must be like 'host:9301' or '[::1]:9301', not \(Problem.quoted(text))")
         }
         address = parsed.description
-        replaces = try (body.strings("replaces", limit: ClusterSettings.memberLimit) ?? []).map {
+        replaces = try body.replaces.map {
             guard let node = UInt64($0) else { throw Problem.invalid("\(Problem.quoted($0)) is not a node id") }
             return node
         }
-        isStandby = try body.bool("isStandby") ?? false
-        hasRunner = try body.bool("hasRunner") ?? false
+        isStandby = body.isStandby
+        hasRunner = body.hasRunner
     }
 
     static func stillConnected(_ node: UInt64) -> String {

@@ -2,7 +2,6 @@ import Basics
 import Gateway
 package import HTTPAPI
 import IdentityFeature
-import JSON
 
 /// The recovery kit, and the replacement of the CA.
 enum KeyRoutes {
@@ -26,10 +25,9 @@ enum KeyRoutes {
             "/thalweg/v1/cluster/recovery-kit/confirmation",
             "Record which keys the newest recovery kit holds",
             needs: .administrator,
-            takes: ["keyIds": [.text]]
+            takes: KitConfirmation.shape
         ) { call in
-            guard let ids = try call.object().strings("keyIds", limit: 256), ids.allSatisfy({ $0.utf8.count <= 64 })
-            else { throw Problem.invalid("'keyIds' must list the ids of the kit's keys") }
+            let ids = try call.message(KitConfirmation.self).keyIDs
             try await call.keeper().noteKit(ids)
             return .done()
         },
@@ -38,8 +36,8 @@ enum KeyRoutes {
             "/thalweg/v1/cluster/ca-replacement",
             "Announce a new CA or, with `clientsReady`, switch to it",
             needs: .administrator,
-            takes: ["clientsReady?": .boolean],
-            gives: ["isReplaced": .boolean, "certificates": .text],
+            takes: AuthorityReplacementRequest.shape,
+            gives: AuthorityReplacement.shape,
             note: "409 unless every member responds",
             handler: replaceAuthority
         ),
@@ -47,14 +45,13 @@ enum KeyRoutes {
 
     @Sendable
     private static func replaceAuthority(_ call: Call) async throws -> Response {
-        let isReady = try call.object(isRequired: false).bool("clientsReady") ?? false
+        let isReady = try call.message(AuthorityReplacementRequest.self, isRequired: false).areClientsReady
         call.note?.set(description: isReady ? "switch to the new CA" : "announce a new CA")
         do {
             let keyring = try await call.keeper().replaceAuthority(areClientsReady: isReady)
-            return .object { writer in
-                writer.member("isReplaced", keyring.stage == .settled)
-                writer.member("certificates", keyring.certificates)
-            }
+            return .message(
+                AuthorityReplacement(isReplaced: keyring.stage == .settled, certificates: keyring.certificates)
+            )
         } catch let failure as SetupFailure {
             throw Problem.conflict(failure.description)
         }

@@ -1,11 +1,11 @@
 import Authentication
 import Basics
+import ClusterAdminFeature
 import FeatureKit
 import Gateway
 import HTTPAPI
 import Identity
 import IdentityFeature
-import JSON
 import Node
 import StateMachine
 
@@ -16,20 +16,17 @@ struct MachineAccess {
         "/thalweg/v1/cluster/members/{nodeId}/access",
         "List the tokens and keys on a node's machine, and how to make each worthless",
         needs: .cluster(.updateSystem),
-        gives: ["revokedByRemoval": [.text], "items": [["kind description remedy": .text]]],
+        gives: MachineAccessList.shape,
         note: "`revokedByRemoval` has the ids of its runner's tokens, and `items` what outlasts a removal"
     ) { call in
         guard let node = UInt64(call.parameter), node > 0 else {
             throw Problem.invalid("\(Problem.quoted(call.parameter)) is not a node id")
         }
         let access = try await MachineAccess(of: node, call)
-        let items = access.lasting.map {
-            JSONValue(members: [
-                "kind": .string($0.kind), "description": .string($0.description), "remedy": .string($0.remedy),
-            ])
-        }
-        let revoked = access.runnerTokens.map { JSONValue.string($0) }
-        return .json(JSONValue(members: ["revokedByRemoval": .array(revoked), "items": .array(items)]))
+        var list = MachineAccessList()
+        list.revokedByRemoval = access.runnerTokens
+        list.items = access.lasting.map { LastingAccess($0.kind, $0.description, remedy: $0.remedy) }
+        return .message(list)
     }
 
     let runnerTokens: [String]

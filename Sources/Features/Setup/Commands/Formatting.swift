@@ -251,10 +251,15 @@ struct Formatting {
         let scratch = try Files.makeTemporaryFolder()
         defer { Files.removeTree(scratch) }
         try Files.write(token.authorityPEM.utf8, to: "\(scratch)/ca.pem")
-        var body = JSONFields(texts: ["secret": token.secret, "attempt": attempt, "address": "\(setup.address)"])
-        body["replaces"] = .array(options.replace.map { .string("\($0)") })
-        body["isStandby"] = .bool(options.standby)
-        body["hasRunner"] = .bool(machine.units?.hasRunner ?? false)
+        let admission = AdmissionRequest(
+            secret: token.secret,
+            attempt: attempt,
+            address: "\(setup.address)",
+            replaces: options.replace.map { "\($0)" },
+            isStandby: options.standby,
+            hasRunner: machine.units?.hasRunner ?? false
+        )
+        let body = JSONFields(admission)
         var request = APIRequest(.post, "cluster", "admissions", root: APIRequest.ownRoot, body: body, about: "joining")
         request.timeout = .seconds(120)
         let authority = token.hasOtherCertificate ? options.caFile : "\(scratch)/ca.pem"

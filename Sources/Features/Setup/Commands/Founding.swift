@@ -1,3 +1,4 @@
+import ClusterAdminFeature
 import CommandLineClient
 import Gateway
 import Identity
@@ -53,7 +54,7 @@ struct Founding {
     private func revokeOldMachines(as login: Credentials) async throws -> [String] {
         let root = APIRequest.ownRoot
         let hold = try await send(APIRequest(.get, "cluster", "hold", root: root, about: "the hold"), as: login)
-        guard hold["cause"].stringValue != "TRIAL" else { return [] }
+        guard hold.read(as: HoldMessage.self).cause != "TRIAL" else { return [] }
         var body = JSONFields()
         body["filter"] = JSONValue(members: ["name": JSONValue(members: ["$like": .string("* of *")])])
         body["page"] = JSONValue(members: ["limit": .int(10_000)])
@@ -76,10 +77,8 @@ struct Founding {
                 try units.save(runnerToken: await newToken(for: Welcome.runnerAccount, as: login))
             }
         }
-        var body = JSONFields()
-        body["nodes"] = .integer(2)
-        report.token = try await send(.own("invitations", body, about: "the invitation"), as: login)["token"]
-            .stringValue
+        let request = APIRequest.own("invitations", JSONFields(InvitationRequest(nodes: 2)), about: "the invitation")
+        report.token = try await send(request, as: login).read(as: IssuedInvitation.self).token
     }
 
     @discardableResult
@@ -119,17 +118,16 @@ struct Founding {
         let given = remembered.values
         // An option of the original node must not replace a setting that was restored.
         let inherited = try PeerOptions.load(from: machine.data)?.values.filter { given[$0.key] == $0.value } ?? [:]
-        let all = try await send(Self.settingsRequest(.get, nil), as: login)["items"].arrayValue ?? []
+        let all = try await send(Self.settingsRequest(.get, nil), as: login).read(as: SettingsOverview.self).items
         let items = all.filter {
-            inherited[$0.text("name")] == nil && (!setup.options.setAside || server.serve.given[$0.text("name")] != nil)
+            inherited[$0.name] == nil && (!setup.options.setAside || server.serve.given[$0.name] != nil)
         }
-        let alarms = JSONValue.string("alarms")
-        try await share(items.filter { $0["name"] != alarms }, of: given, as: login)
+        try await share(items.filter { $0.name != "alarms" }, of: given, as: login)
         // The machine asks for logins whatever becomes of the setting.
-        for name in items.compactMap({ $0["name"].stringValue }) where name != "auth" { remembered.values[name] = nil }
+        for name in items.map(\.name) where name != "auth" { remembered.values[name] = nil }
         var warnings: [String] = []
         do {
-            try await share(items.filter { $0["name"] == alarms }, of: given, as: login)
+            try await share(items.filter { $0.name == "alarms" }, of: given, as: login)
         } catch let failure as ClientFailure where failure.status == 400 {
             // The node runs with this file, so it is valid, and was refused only as a setting.
             remembered.values["alarms"] = given["alarms"]
@@ -143,26 +141,25 @@ struct Founding {
     }
 
     /// Sets those of the listed settings that have a value, in one change.
-    private func share(_ items: [JSONValue], of values: [String: [String]], as login: Credentials) async throws {
-        var changes: [JSONValue] = []
+    private func share(_ items: [ListedSetting], of values: [String: [String]], as login: Credentials) async throws {
+        var changes: [SettingAssignment] = []
         for item in items {
-            let name = item["name"].stringValue ?? ""
-            for var value in values[name] ?? [] {
-                if item["form"] != .string("value") {
+            for var value in values[item.name] ?? [] {
+                if item.takesFile {
                     // More than a setting may hold, so that the cluster decides.
                     let content = try await machine.asOwner { try FileContents.read(value, limit: 256 << 10) }
                     value = String(decoding: content, as: UTF8.self)
                 }
-                changes.append(JSONFields(texts: ["name": name, "value": value]).value)
+                changes.append(SettingAssignment(item.name, to: value))
             }
         }
         guard !changes.isEmpty else { return }
-        var body = JSONFields()
-        body["set"] = .array(changes)
-        var request = Self.settingsRequest(.patch, body)
+        var edit = SettingsEdit()
+        edit.set = changes
+        var request = Self.settingsRequest(.patch, JSONFields(edit))
         request.timeout = .seconds(120)
-        let warnings = try await send(request, as: login)["warnings"].arrayValue ?? []
-        for text in warnings.compactMap(\.stringValue) { setup.note("Warning: " + TerminalText.sanitized(text)) }
+        let warnings = try await send(request, as: login).read(as: SettingsNotes.self).warnings
+        for text in warnings { setup.note("Warning: " + TerminalText.sanitized(text)) }
     }
 
     private static func settingsRequest(_ method: APIRequest.Method, _ body: JSONFields?) -> APIRequest {

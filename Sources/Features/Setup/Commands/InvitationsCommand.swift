@@ -1,7 +1,6 @@
 import CommandLineClient
 import CommandParsing
 import JSON
-import ProcessKit
 
 struct InvitationsCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
@@ -26,10 +25,10 @@ struct InvitationsCommand: AsyncParsableCommand {
             try await common.perform(watch) { session in
                 let answer = try await session.invitations(.get)
                 var table = Table([.key("KEY"), .text("INVITED BY"), .text("NODES LEFT"), .time("EXPIRES")])
-                for item in answer["items"].arrayValue ?? [] {
+                for item in answer.items(as: ListedInvitation.self) {
                     table.append([
-                        item.text("invitationKey"), item.text("invitedBy"), item.digits("nodesLeft"),
-                        TerminalText.timestamp(item.text("expiresAt")),
+                        item.invitationKey, item.invitedBy, String(item.nodesLeft),
+                        TerminalText.timestamp(item.expiresAt),
                     ])
                 }
                 try session.show(answer) {
@@ -60,8 +59,8 @@ struct InvitationsCommand: AsyncParsableCommand {
 
         func run() async throws {
             try await common.perform { session in
-                let listed = all ? try await session.invitations(.get)["items"].arrayValue ?? [] : []
-                let wanted = keys.map(\.text) + listed.map { $0.text("invitationKey") }
+                let listed = all ? try await session.invitations(.get).items(as: ListedInvitation.self) : []
+                let wanted = keys.map(\.text) + listed.map(\.invitationKey)
                 for key in wanted { _ = try await session.invitations(.delete, "/" + key) }
                 var fields = JSONFields()
                 fields["withdrawn"] = .array(wanted.map { .string($0) })

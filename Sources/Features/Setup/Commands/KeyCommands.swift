@@ -2,7 +2,6 @@ import ClusterCertificates
 import CommandLineClient
 import CommandParsing
 import JSON
-import ProcessKit
 
 struct InviteCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
@@ -33,18 +32,17 @@ struct InviteCommand: AsyncParsableCommand {
 
     func run() async throws {
         try await common.perform { session in
-            var body = JSONFields()
-            body["nodes"] = .integer(nodes)
-            body["expiresInSeconds"] = .int(seconds)
+            let body = JSONFields(InvitationRequest(nodes: nodes, expiresInSeconds: seconds))
             let answer = try await session.connection.send(.own("invitations", body, about: "the invitation"))
-            try session.show(answer) { [TerminalText.sanitized(answer["token"].stringValue ?? "")] }
+            let invitation = answer.read(as: IssuedInvitation.self)
+            try session.show(answer) { [TerminalText.sanitized(invitation.token)] }
             guard !session.isJSON else { return }
             Console.note(
                 "Nodes that it admits within \(expires): \(nodes). "
                     + "Use: thalweg cluster setup --address HOST --join TOKEN"
             )
-            guard let key = answer["invitationKey"].stringValue else { return }
-            Console.note("To withdraw it: thalweg cluster invitations withdraw \(TerminalText.sanitized(key))")
+            let key = TerminalText.sanitized(invitation.invitationKey)
+            Console.note("To withdraw it: thalweg cluster invitations withdraw \(key)")
         }
     }
 }
@@ -131,18 +129,17 @@ struct ReplaceAuthorityCommand: AsyncParsableCommand {
     }
 
     private func step(isLast: Bool, _ session: Session, saying lines: [String]) async throws {
-        var body = JSONFields()
-        body["clientsReady"] = .bool(isLast)
+        let body = JSONFields(AuthorityReplacementRequest(areClientsReady: isLast))
         let answer = try await session.withProgress({ "waiting for all members" }) {
             try await session.connection.send(.own("ca-replacement", body, about: "the CA"))
-        }
+        }.read(as: AuthorityReplacement.self)
         do {
-            try CertificateFolder.write(answer["certificates"].stringValue ?? "", to: out, isSecret: false)
+            try CertificateFolder.write(answer.certificates, to: out, isSecret: false)
         } catch {
             throw ClientFailure.usage("\(error). Every node has that file as ca.pem in its key folder")
         }
         var fields = JSONFields(texts: ["caFile": out])
-        fields["isReplaced"] = answer["isReplaced"]
+        fields["isReplaced"] = .bool(answer.isReplaced)
         try session.show(fields.value) { lines.map(TerminalText.sanitized) }
     }
 }
@@ -172,8 +169,7 @@ extension ServerConnection {
         let bytes = try await response(to: request).body
         let keys = try ClusterKeys(kit: bytes, from: "The response")
         try await save(String(decoding: bytes, as: UTF8.self))
-        var body = JSONFields()
-        body["keyIds"] = .array(keys.ids.map { .string($0) })
+        let body = JSONFields(KitConfirmation(keyIDs: keys.ids))
         var confirmation = APIRequest.own("recovery-kit/confirmation", body, about: "the recovery kit")
         confirmation.credentials = login
         try await send(confirmation)
