@@ -1,7 +1,6 @@
 import Basics
 import Foundation
 import JobKit
-import ProcessKit
 
 /// The server that a connection names.
 struct RemoteServer: Sendable {

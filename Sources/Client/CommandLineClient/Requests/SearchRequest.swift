@@ -1,6 +1,5 @@
 import Basics
 package import JSON
-import ProcessKit
 
 /// A search on one of the API's collections: filter, order and page.
 package struct SearchRequest: Equatable, Sendable {

@@ -1,6 +1,5 @@
 import Basics
 package import JSON
-import ProcessKit
 
 /// The connection and output settings of a running command.
 package struct Session: Sendable {

@@ -4,7 +4,6 @@ import FileStores
 import HTTPAPI
 import JSON
 import LakeTables
-import ProcessKit
 
 /// Adds events to the tables, each exactly once.
 ///

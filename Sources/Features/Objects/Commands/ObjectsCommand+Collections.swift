@@ -2,7 +2,6 @@ import Basics
 import CommandLineClient
 import CommandParsing
 import JSON
-import ProcessKit
 
 /// What concerns a collection as a whole.
 extension ObjectsCommand {

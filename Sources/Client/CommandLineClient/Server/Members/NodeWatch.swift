@@ -2,7 +2,6 @@ import Basics
 import Glibc
 import JSON
 import OutboundHTTP
-import ProcessKit
 import Synchronization
 import System
 
