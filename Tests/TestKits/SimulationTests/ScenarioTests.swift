@@ -24,7 +24,7 @@ import Testing
         options.defects = [mistake.defect]
 
         let catching = ([mistake.seed] + Array(1...400)).first {
-            !RaftScenario().run(seed: $0, options: options).violations.isEmpty
+            RaftScenario().run(seed: $0, options: options).violations.contains { $0.contains(mistake.finding) }
         }
 
         #expect(catching != nil)
@@ -111,25 +111,31 @@ struct Golden: Sendable, CustomTestStringConvertible {
 struct PlantedMistake: Sendable, CustomTestStringConvertible {
     var defect: Defect
     var seed: UInt64
+    /// Part of the violation that it must cause. Any other could be a side effect of how it is planted.
+    var finding: String
 
     var testDescription: String { self.defect.rawValue }
 
     static let all: [PlantedMistake] = [
-        PlantedMistake(defect: .voteNotPersisted, seed: 1),
-        PlantedMistake(defect: .voteSentBeforePersisted, seed: 1),
-        PlantedMistake(defect: .entriesAcknowledgedBeforePersisted, seed: 1),
-        PlantedMistake(defect: .ownEntriesCountedBeforePersisted, seed: 1),
-        PlantedMistake(defect: .leadsBeforeOwnVotePersisted, seed: 38),
-        PlantedMistake(defect: .readsBeforeCommitInTerm, seed: 23),
-        PlantedMistake(defect: .truncatesOnMatch, seed: 3),
-        PlantedMistake(defect: .commitsEarlierTermsByCounting, seed: 2),
-        PlantedMistake(defect: .jointQuorumOfUnion, seed: 1),
-        PlantedMistake(defect: .jointQuorumOfIncomingHalf, seed: 22),
-        PlantedMistake(defect: .learnersInQuorum, seed: 1),
-        PlantedMistake(defect: .votesForShorterLogs, seed: 2),
-        PlantedMistake(defect: .staleAcknowledgements, seed: 144),
-        PlantedMistake(defect: .changesAppliedAtAppend, seed: 1),
-        PlantedMistake(defect: .heartbeatsCommitUnmatchedEntries, seed: 18),
-        PlantedMistake(defect: .staleTermsAccepted, seed: 10),
+        PlantedMistake(defect: .voteNotPersisted, seed: 1, finding: "a vote is durable before it is sent"),
+        PlantedMistake(defect: .voteSentBeforePersisted, seed: 1, finding: "a vote is durable before it is sent"),
+        PlantedMistake(
+            defect: .entriesAcknowledgedBeforePersisted,
+            seed: 1,
+            finding: "committed is durable on a quorum"
+        ),
+        PlantedMistake(defect: .ownEntriesCountedBeforePersisted, seed: 1, finding: "committed is durable on a quorum"),
+        PlantedMistake(defect: .leadsBeforeOwnVotePersisted, seed: 38, finding: "a leader's own vote is durable"),
+        PlantedMistake(defect: .readsBeforeCommitInTerm, seed: 23, finding: "linearizable reads"),
+        PlantedMistake(defect: .truncatesOnMatch, seed: 2, finding: "acknowledgedEntriesLost"),
+        PlantedMistake(defect: .commitsEarlierTermsByCounting, seed: 2, finding: "commit rule"),
+        PlantedMistake(defect: .jointQuorumOfUnion, seed: 1, finding: "committed is durable on a quorum"),
+        PlantedMistake(defect: .jointQuorumOfIncomingHalf, seed: 22, finding: "committed is durable on a quorum"),
+        PlantedMistake(defect: .learnersInQuorum, seed: 1, finding: "committed is durable on a quorum"),
+        PlantedMistake(defect: .votesForShorterLogs, seed: 2, finding: "leader completeness"),
+        PlantedMistake(defect: .staleAcknowledgements, seed: 144, finding: "an acknowledged write changes no entry"),
+        PlantedMistake(defect: .changesAppliedAtAppend, seed: 1, finding: "equal members"),
+        PlantedMistake(defect: .heartbeatsCommitUnmatchedEntries, seed: 17, finding: "committed is immutable"),
+        PlantedMistake(defect: .staleTermsAccepted, seed: 10, finding: "secondLeader"),
     ]
 }
