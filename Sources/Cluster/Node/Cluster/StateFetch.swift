@@ -31,7 +31,7 @@ struct StateFetch {
     /// - Throws: `NodeFailure`, a transport error, or an error for files that do not match the offer.
     func run(_ first: StateReplacement.Action, of replacement: inout StateReplacement) async throws -> Result {
         var action = first
-        var obstacle = "no other node could be reached"
+        var obstacle = (text: "no other node could be reached", isOfOnePeer: false)
         while true {
             switch action {
             case .ask(let peer, let timeout):
@@ -44,8 +44,8 @@ struct StateFetch {
                 action = replacement.turned(now: clock.now)
             case .giveUp:
                 throw NodeFailure(
-                    "No member sends its state of group \(group): \(obstacle). Check 'thalweg cluster status' on "
-                        + "another node. In an idle cluster, run 'thalweg cluster transfer-leader'. Then try again"
+                    "No member sends its state of group \(group): \(obstacle.text). Check 'thalweg cluster status' "
+                        + "on another node. In an idle cluster, run 'thalweg cluster transfer-leader'. Then try again"
                 )
             }
         }
@@ -57,7 +57,7 @@ struct StateFetch {
         _ peer: NodeID,
         for stateRequest: StateRequest,
         _ timeout: Int64,
-        _ obstacle: inout String
+        _ obstacle: inout (text: String, isOfOnePeer: Bool)
     ) async throws -> StateResponse? {
         let question = ForwardedRequest.snapshotWanted(group: group, stateRequest).encoded()
         do {
@@ -66,13 +66,14 @@ struct StateFetch {
             switch answer {
             case .here: break
             case .notYet:
-                obstacle = "node \(peer) has not got past index \(stateRequest.atLeast.previous), or is making it ready"
+                let index = stateRequest.atLeast.previous
+                obstacle = ("node \(peer) has not got past index \(index), or is making it ready", true)
             case .notLeader:
-                if obstacle.hasPrefix("no ") { obstacle = "no node that was reached leads group \(group)" }
+                if !obstacle.isOfOnePeer { obstacle.text = "no node that was reached leads group \(group)" }
             }
             return answer
         } catch let error as TransportError {
-            if error.code == .refused { obstacle = "node \(peer) does not know this request; upgrade it" }
+            if error.code == .refused { obstacle = ("node \(peer) does not know this request; upgrade it", true) }
             return nil
         }
     }
