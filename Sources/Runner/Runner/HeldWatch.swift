@@ -3,7 +3,6 @@ import BuiltInJobs
 import CommandLineClient
 import JSON
 import JobKit
-import ProcessKit
 import Synchronization
 
 /// One run of a watcher, from taking its watch until it fails, is stopped or loses its lease.

@@ -2,7 +2,6 @@ import Basics
 import CommandLineClient
 import JSON
 import JobKit
-import ProcessKit
 import System
 
 /// Polls the cluster for the watches of triggers, and runs a watcher for each that it is given.

@@ -2,7 +2,6 @@ import Basics
 package import CommandLineClient
 package import CommandParsing
 import JSON
-import ProcessKit
 
 /// `secrets`: what `{{secrets.NAME}}` stands for.
 package struct SecretsCommand: AsyncParsableCommand, Noun {

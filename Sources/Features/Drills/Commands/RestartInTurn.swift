@@ -1,7 +1,6 @@
 import Basics
 package import CommandLineClient
 import JSON
-import ProcessKit
 import Synchronization
 
 /// The client's side of a restart in turn. The nodes decide each step. This asks for it, shows it, and gives up when

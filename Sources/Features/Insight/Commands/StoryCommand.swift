@@ -2,7 +2,6 @@ import Basics
 import CommandLineClient
 package import CommandParsing
 import JSON
-import ProcessKit
 
 package struct StoryCommand: AsyncParsableCommand {
     package static let configuration = CommandConfiguration(

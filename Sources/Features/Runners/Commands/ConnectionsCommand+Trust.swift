@@ -2,7 +2,6 @@ import Basics
 import CommandLineClient
 import CommandParsing
 import JSON
-import ProcessKit
 
 extension ConnectionsCommand {
     struct Trust: AsyncParsableCommand {

@@ -4,7 +4,6 @@ import CommandLineClient
 import CommandParsing
 import JSON
 import JobKit
-import ProcessKit
 
 struct ConnectionsCommand: AsyncParsableCommand, Noun {
     static let configuration = CommandConfiguration(

@@ -2,7 +2,6 @@ import Basics
 import CommandLineClient
 import CommandParsing
 import JSON
-import ProcessKit
 
 struct RunnersCommand: AsyncParsableCommand, Noun {
     static let configuration = CommandConfiguration(

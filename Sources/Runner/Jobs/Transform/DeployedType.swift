@@ -3,7 +3,6 @@ import CommandLineClient
 import JSON
 import JSONSchema
 import JobKit
-import ProcessKit
 
 extension TypeSchema {
     /// A type of the job's tenant. An attempt fetches it once, so one output is checked against one version.
