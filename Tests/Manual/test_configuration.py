@@ -38,6 +38,13 @@ class ServeOptions(unittest.TestCase):
                 self.assertEqual(names(self.documented[name][1]), [default] if default else [])
 
 
+class Settings(unittest.TestCase):
+    def test_a_new_setting_names_its_level(self):
+        helps = find(r"(?s)help: \.setting\((.*?)\bvar \w")
+        without = [text for text in helps if ".since(" not in text]
+        self.assertEqual(len(without), 47, "A setting that the last release lacks needs since() on its SettingTraits")
+
+
 class Environment(unittest.TestCase):
     def test_client_variables(self):
         documented = {name for row in rows(PAGE, "Environment variables") for name in names(row[0])}

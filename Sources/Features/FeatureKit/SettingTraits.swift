@@ -1,4 +1,5 @@
 package import CommandParsing
+package import StateMachine
 
 /// How an option of `serve` behaves as a setting of the cluster (`docs/internals/node.md`).
 package struct SettingTraits: Sendable {
@@ -37,6 +38,8 @@ package struct SettingTraits: Sendable {
     package var family: String?
     /// Whether a running node follows a change.
     package var isLive = false
+    /// The feature level of the first release that starts with it.
+    package var level = FeatureLevel.first
 
     package static let live = SettingTraits(agreement: .site, isLive: true)
     package static let plain = SettingTraits()
@@ -62,6 +65,13 @@ package struct SettingTraits: Sendable {
     package func deleting(_ data: String) -> SettingTraits {
         var traits = self
         traits.deletes = data
+        return traits
+    }
+
+    /// For a setting that the previous release lacks.
+    package func since(_ level: FeatureLevel) -> SettingTraits {
+        var traits = self
+        traits.level = level
         return traits
     }
 

@@ -4,6 +4,7 @@ import FeatureKit
 import FileStores
 import Foundation
 import Node
+import StateMachine
 
 /// The options of `serve` for backups.
 struct BackupOptions: ParsableArguments {
@@ -25,7 +26,7 @@ struct BackupOptions: ParsableArguments {
         help: .setting(
             "The bucket's credentials and address, in place of the THALWEG_BACKUP_* variables.",
             valueName: "file",
-            .secretFile(of: "backup-"),
+            .secretFile(of: "backup-").since(6),
             traits: [.namesService]
         ),
         completion: .file()

@@ -1,15 +1,16 @@
 import CommandParsing
 import FeatureKit
 import SettingsFeature
+import StateMachine
 import Testing
 
 private struct Server: LayeredArguments, ParsableCommand {
     @Option(help: .setting("History.", .retention())) var history = "30d"
-    @Option(help: .setting("Backups.")) var backups: String?
+    @Option(help: .setting("Backups.", .plain.since(.floor))) var backups: String?
     @Option(help: .setting("Default: 7d.", .retention(with: "backups"))) var backupAge: String?
     @Option(help: .setting("Default: for ever.", .agreedInSite)) var lakeAge: String?
     @Option(help: .setting("Password.", .secretFile(of: "password-"))) var passwordFile: String?
-    @Option(help: .setting("Its user.")) var passwordUser: String?
+    @Option(help: .setting("Its user.", .plain.since(FeatureLevel(FeatureLevel.floor.rawValue + 1)))) var passwordUser: String?
     @Flag(help: .setting("Logins.", .agreed)) var auth = false
     @Flag(inversion: .prefixedNo) var proxy: Bool?
     @Option var command: [String] = []
@@ -54,8 +55,8 @@ struct OptionLayersTests {
         #expect(layers.words.keys.sorted() == ["auth", "password-file", "password-user"])
     }
 
-    @Test func `a setting that the previous release lacks is an addition without saying so`() {
-        #expect(node().declarations.filter { !$0.isAdded }.map(\.name) == ["auth"])
+    @Test func `only a setting of a level above the floor is an addition`() {
+        #expect(node().declarations.filter(\.isAdded).map(\.name) == ["password-user"])
     }
 
     @Test func `a command line is validated together with the other layers`() throws {

@@ -2,6 +2,7 @@ package import CommandParsing
 import FeatureKit
 package import Node
 import ReplicaCore
+import StateMachine
 
 /// The options of `serve` by which a cluster uses the machines that join it.
 package struct GrowthOptions: ParsableArguments, Sendable {
@@ -10,15 +11,15 @@ package struct GrowthOptions: ParsableArguments, Sendable {
             "How many nodes may fail at once: 1 or 2. The voters and replicas follow from it. Without it, the cluster "
                 + "keeps its voters.",
             valueName: "number",
-            .live
+            .live.since(6)
         )
     )
     var surviveFailures: Int?
 
-    @Flag(help: .setting("Add groups when one stays busy while a node leads none. That cannot be undone.", .live))
+    @Flag(help: .setting("Add groups when one stays busy while a node leads none. That cannot be undone.", .live.since(6)))
     var addGroups = false
 
-    @Option(help: .setting("For --add-groups: how long a group must be busy, 5s to 1d.", valueName: "duration", .live))
+    @Option(help: .setting("For --add-groups: how long a group must be busy, 5s to 1d.", valueName: "duration", .live.since(6)))
     var addGroupsAfter = "5m"
 
     package init() {}

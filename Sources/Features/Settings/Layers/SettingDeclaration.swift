@@ -1,5 +1,6 @@
 package import CommandParsing
 package import FeatureKit
+import StateMachine
 
 /// An option of `serve` that can be a setting of the cluster.
 package struct SettingDeclaration: Sendable {
@@ -16,6 +17,8 @@ package struct SettingDeclaration: Sendable {
     }
 
     package var name: String { option.name }
+    /// Whether the previous release would not start with it, so that it needs the next feature level.
+    package var isAdded: Bool { self.traits.level > .floor }
 
     /// An optional property has no default that the parser knows, but its help states one.
     private static func statedDefault(in help: String) -> String? {
