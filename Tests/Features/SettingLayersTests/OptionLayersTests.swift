@@ -10,7 +10,8 @@ private struct Server: LayeredArguments, ParsableCommand {
     @Option(help: .setting("Default: 7d.", .retention(with: "backups"))) var backupAge: String?
     @Option(help: .setting("Default: for ever.", .agreedInSite)) var lakeAge: String?
     @Option(help: .setting("Password.", .secretFile(of: "password-"))) var passwordFile: String?
-    @Option(help: .setting("Its user.", .plain.since(FeatureLevel(FeatureLevel.floor.rawValue + 1)))) var passwordUser: String?
+    @Option(help: .setting("Its user.", .plain.since(FeatureLevel(FeatureLevel.floor.rawValue + 1)))) var passwordUser:
+        String?
     @Flag(help: .setting("Logins.", .agreed)) var auth = false
     @Flag(inversion: .prefixedNo) var proxy: Bool?
     @Option var command: [String] = []

@@ -191,7 +191,8 @@ final class HealthRunner: Sendable {
         do {
             let finder = TroubleFinder(
                 queries: base.queries,
-                views: base.configuration.installation.schema.catalogue.views
+                views: base.configuration.installation.schema.catalogue.views,
+                kinds: self.kinds
             )
             let troubles = await finder.troubles(of: notice)
             let url = base.vitals.clientURL.withLock { $0 }

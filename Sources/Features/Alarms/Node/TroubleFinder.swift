@@ -11,11 +11,11 @@ struct TroubleFinder: Sendable {
 
     let queries: any QueryGateway
     let views: [View]
+    let kinds: AlarmKinds
 
     /// By the names of the alarms.
     func troubles(of notice: AlarmNotice) async -> [String: [RunTrouble]] {
-        let kinds: [AlarmKind] = [.runFailed, .runsMissed, .incidents, .process]
-        let alarms = notice.listed.filter { $0.record.isOpen && kinds.contains(where: $0.finding.isOf) }
+        let alarms = notice.listed.filter { $0.record.isOpen && self.kinds[$0.finding.kind]?.runs != nil }
         guard !alarms.isEmpty else { return [:] }
         let (results, sink) = AsyncStream.makeStream(of: (String, [RunTrouble]).self)
         // Not a task group, which would wait for a search that ignores its cancellation.
@@ -41,12 +41,13 @@ struct TroubleFinder: Sendable {
         // An alarm has no field for its instance, so the console finds it in the same way.
         let named = alarm.finding.summary.firstMatch(of: #/(?:^Instance|: instance) ([0-9]+) /#)
             .flatMap { Int64($0.1) }.map { Key($0) }
-        switch alarm.finding.kind {
-        case AlarmKind.runsMissed.name: return try await lostRuns(since: alarm.lastSeenAt + -3_600_000, limit: limit)
-        case AlarmKind.incidents.name: return try await incidents(under: nil, limit: limit)
+        let runs = self.kinds[alarm.finding.kind]?.runs
+        switch runs {
+        case .lost: return try await lostRuns(since: alarm.lastSeenAt + -3_600_000, limit: limit)
+        case .withIncidents: return try await incidents(under: nil, limit: limit)
         default:
             guard let named else { return [] }
-            let isFailure = alarm.finding.isOf(.runFailed)
+            let isFailure = runs == .namedWithIncidents
             let found = isFailure ? try? await incidents(under: named, limit: limit) : nil
             return found?.isEmpty == false ? found ?? [] : [RunTrouble("", because: "", instance: named.rawValue)]
         }

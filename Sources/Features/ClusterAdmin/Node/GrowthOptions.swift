@@ -16,10 +16,18 @@ package struct GrowthOptions: ParsableArguments, Sendable {
     )
     var surviveFailures: Int?
 
-    @Flag(help: .setting("Add groups when one stays busy while a node leads none. That cannot be undone.", .live.since(6)))
+    @Flag(
+        help: .setting("Add groups when one stays busy while a node leads none. That cannot be undone.", .live.since(6))
+    )
     var addGroups = false
 
-    @Option(help: .setting("For --add-groups: how long a group must be busy, 5s to 1d.", valueName: "duration", .live.since(6)))
+    @Option(
+        help: .setting(
+            "For --add-groups: how long a group must be busy, 5s to 1d.",
+            valueName: "duration",
+            .live.since(6)
+        )
+    )
     var addGroupsAfter = "5m"
 
     package init() {}

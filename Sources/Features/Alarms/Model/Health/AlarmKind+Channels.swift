@@ -21,6 +21,7 @@ extension AlarmKind {
         source: "?",
         namesTenant: true,
         staysUntilAcknowledged: true,
+        runs: .named,
         nextStep: "Do what the summary says, then acknowledge the alarm, which clears it."
     )
     package static let test = AlarmKind("test", nextStep: "Nothing: the channel works.")

@@ -1,26 +1,10 @@
 /// About backups, holds and takeovers.
 extension AlarmKind {
-    static let ofRecovery: [AlarmKind] = [
-        .backupOld, .backupLogOld, .backupUnrestorable, .backupsGone, .otherHistory, .held, .holdUnsaved, .takeover,
-        .workSetAside,
-    ]
+    static let ofRecovery: [AlarmKind] = [.otherHistory, .held, .holdUnsaved, .takeover, .workSetAside]
 
-    static let backupOld = AlarmKind(
+    package static let backupOld = AlarmKind(
         "backup-old",
         nextStep: "Look for the reason in the log, check the backup folder, and take a backup now."
-    )
-    static let backupLogOld = AlarmKind(
-        "backup-log-old",
-        nextStep: "Check that node's backup location. Until it works, a restore from there loses recent work."
-    )
-    static let backupUnrestorable = AlarmKind(
-        "backup-unrestorable",
-        nextStep: "Fix the cause, then run 'thalweg backup'. The new backup is verified at once."
-    )
-    static let backupsGone = AlarmKind(
-        "backups-gone",
-        raiseDelay: 2_000,
-        nextStep: "Mount the backups' storage. If they are lost for good, run 'thalweg backup --anew'."
     )
     package static let otherHistory = AlarmKind(
         "other-history",

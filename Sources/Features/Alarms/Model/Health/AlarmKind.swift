@@ -1,3 +1,5 @@
+package import Basics
+
 /// Something that can go wrong. It has a section of its name in `docs/runbook.md`.
 package struct AlarmKind: Hashable, Sendable {
     /// When planned work explains a finding, and so puts off its alarm.
@@ -6,6 +8,17 @@ package struct AlarmKind: Hashable, Sendable {
         case chore
         /// While work pauses for a node that a chore has stopped.
         case pause
+    }
+
+    /// The runs that a notification looks up and lists.
+    package enum Runs: Sendable {
+        /// Those that were missed or have failed in the last hour.
+        case lost
+        case withIncidents
+        /// The instance that the summary names.
+        case named
+        /// The same, with its incidents.
+        case namedWithIncidents
     }
 
     package let name: String
@@ -23,6 +36,9 @@ package struct AlarmKind: Hashable, Sendable {
     let staysUntilAcknowledged: Bool
     /// Whether an open alarm takes a new summary at once.
     let followsSummary: Bool
+    /// Whether a lost quorum explains a node's finding, and so inhibits its alarm.
+    let needsQuorum: Bool
+    package let runs: Runs?
     /// What the person who is notified should do first.
     package let nextStep: String
 
@@ -35,6 +51,8 @@ package struct AlarmKind: Hashable, Sendable {
         excuse: Excuse? = nil,
         staysUntilAcknowledged: Bool = false,
         followsSummary: Bool = false,
+        needsQuorum: Bool = false,
+        runs: Runs? = nil,
         nextStep: String
     ) {
         self.name = name
@@ -45,11 +63,17 @@ package struct AlarmKind: Hashable, Sendable {
         self.excuse = excuse
         self.staysUntilAcknowledged = staysUntilAcknowledged
         self.followsSummary = followsSummary
+        self.needsQuorum = needsQuorum
+        self.runs = runs
         self.nextStep = nextStep
     }
 
     package func finding(_ severity: Severity, _ source: String, _ summary: String) -> Finding {
         Finding(kind: self.name, source: source, severity: severity, summary: summary)
+    }
+
+    package func finding(_ severity: Severity, about node: NodeID, _ text: String) -> Finding {
+        self.finding(severity, node.source, "Node \(node): \(text).")
     }
 }
 

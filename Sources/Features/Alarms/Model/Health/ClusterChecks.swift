@@ -8,6 +8,7 @@ struct ClusterChecks {
     let registry: AlarmRegistry
     let drilledNodes: Set<NodeID>
     let overdueNodes: Set<NodeID>
+    let kinds: AlarmKinds
 
     var findings: [Finding] {
         let quorum = quorum
@@ -29,7 +30,7 @@ struct ClusterChecks {
             var finding = finding
             if finding.isOf(.backupOld) { finding.inhibitedBy = backup.first?.id }
             if finding.isOf(.held) { finding.inhibitedBy = hold(explaining: finding) }
-            return finding.isOf(.backupLogOld) ? inhibited(finding) : finding
+            return kinds[finding.kind]?.needsQuorum == true ? inhibited(finding) : finding
         }
         return Array(
             [quorum, absences, consequences, brokenLinks, lags, differences, backup, incidents, reported].joined()

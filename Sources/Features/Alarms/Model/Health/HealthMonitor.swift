@@ -44,6 +44,7 @@ package struct HealthMonitor: Sendable {
 
     package private(set) var picture: ClusterHealth
     package private(set) var verdict: HealthVerdict
+    private let kinds: AlarmKinds
     private var policy = AlarmPolicy()
     private var detector = FailureDetector()
     private var watchdog = DiskWatchdog()
@@ -65,6 +66,7 @@ package struct HealthMonitor: Sendable {
     package init(node: NodeID, kinds: AlarmKinds, policy: AlarmPolicy, now: WallTime) {
         picture = ClusterHealth(observer: node)
         verdict = HealthVerdict(picture)
+        self.kinds = kinds
         debouncer = AlarmDebouncer(kinds)
         lastTick = now
         setPolicy(policy)
@@ -107,7 +109,9 @@ package struct HealthMonitor: Sendable {
         let standing = standstills.observe(picture, now: awake)
         verdict = HealthVerdict(picture, earlierCommits: commits.earlier, standstills: standing)
         keeper.standsStill = verdict.standstill != nil
-        if facts.backlog != engine.backlog { engine = (facts.backlog, facts.backlog?.findings(policy) ?? []) }
+        if facts.backlog != engine.backlog {
+            engine = (facts.backlog, facts.backlog?.findings(policy, kinds: kinds) ?? [])
+        }
         chores.observe(facts, picture, now: awake)
         let registry = keeper.ownRegistry ?? shared.registry
         let checks = ClusterChecks(
@@ -116,7 +120,8 @@ package struct HealthMonitor: Sendable {
             verdict: verdict,
             registry: registry,
             drilledNodes: facts.drilledNodes,
-            overdueNodes: chores.overdue
+            overdueNodes: chores.overdue,
+            kinds: kinds
         )
         let leaders = picture.leaders
         if leaders != leadership.leaders { leadership = (leaders, awake) }
@@ -150,9 +155,15 @@ package struct HealthMonitor: Sendable {
         own.backupAgeSeconds = facts.backupAgeSeconds
         own.peers = detector.reports
         own.replicas = facts.replicas.map { $0.markingFollowers(lacking: commits.earlier[$0.group] ?? .zero) }
-        own.findings =
-            NodeChecks(node: node, facts: facts, peers: own.peers, isDiskStalled: watchdog.isStalled, policy: policy)
-            .findings
+        let checks = NodeChecks(
+            node: node,
+            facts: facts,
+            peers: own.peers,
+            isDiskStalled: watchdog.isStalled,
+            policy: policy,
+            kinds: kinds
+        )
+        own.findings = checks.findings
         own.findings += keeper.dispatchers.compactMap { $0.finding }
         own.findings += engine.findings.prefix(Self.sentFindingsLimit)
         own.openIncidents = Int32(clamping: facts.backlog?.openIncidents ?? 0)

@@ -49,10 +49,10 @@ package struct NodeFacts: Sendable {
 
     /// The runs of one schedule that wait at an incident, and that no completed run has followed.
     package struct FailedRuns: Hashable, Sendable {
-        let schedule: String
-        let tenant: String?
-        let count: Int64
-        let latestInstance: Int64
+        package let schedule: String
+        package let tenant: String?
+        package let count: Int64
+        package let latestInstance: Int64
 
         /// - Parameter tenant: nil for the default tenant.
         package init(schedule: String, tenant: String?, count: Int64, latestInstance: Int64) {
