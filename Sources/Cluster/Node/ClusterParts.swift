@@ -51,19 +51,18 @@ struct ClusterParts: Sendable {
             link: link,
             groups: base.groups,
             requests: PeerRequests(
-                groups: base.groups,
-                snapshots: snapshots,
-                replicas: ReplicaAccess(base: base, files: files),
-                sites: link.sites,
-                blame: base.blame,
-                comparison: base.comparisonAnswers,
-                queries: PlacedQueries(base: base),
-                catalogue: link.schema.catalogue,
-                handlers: PeerRequests.table(
-                    of: services.flatMap(\.peerHandlers) + NodeInspection(context: context).peerHandlers
+                base: base,
+                own: OwnPeerHandlers(
+                    groups: base.groups,
+                    snapshots: snapshots,
+                    replicas: ReplicaAccess(base: base, files: files),
+                    sites: link.sites,
+                    blame: base.blame,
+                    comparison: base.comparisonAnswers,
+                    reports: base.reports
                 ),
-                reports: base.reports,
-                clock: base.clock,
+                features: services.flatMap(\.peerHandlers) + NodeInspection(context: context).peerHandlers,
+                catalogue: link.schema.catalogue,
                 logger: logger
             ),
             snapshots: snapshots,

@@ -24,8 +24,9 @@ package final class RequestDispatcher: Sendable {
         case letRead(CheckedContinuation<Bool, Never>, Bool)
         case forward(Caller, forwardID: UInt64, to: NodeID, ForwardedLeaderRequest, RequestTicket)
         case withdraw(RequestTicket)
-        /// Sent without waiting for a response.
+        /// This and `tell` are sent without waiting for a response.
         case notify(ForwardedRequest, to: NodeID)
+        case tell(any PeerRequest, to: NodeID)
     }
 
     private struct State {
@@ -143,9 +144,9 @@ package final class RequestDispatcher: Sendable {
             case .transferLeadership(let node): mailbox.post(.transferLeadership(to: node))
             case .takeBack(let command), .schedule(let command): mailbox.post(.scheduled(command))
             case .pass(let command, let node): deliveries.append(.notify(.schedule(group: group, command), to: node))
-            case .dismiss(let id, let node): deliveries.append(.notify(.dismiss(group: group, id), to: node))
+            case .dismiss(let id, let node): deliveries.append(.tell(DismissalNotice(group: group, id: id), to: node))
             case .wake(let node) where node == link?.node: mailbox.post(.wake)
-            case .wake(let node): deliveries.append(.notify(.wake(group: group), to: node))
+            case .wake(let node): deliveries.append(.tell(WakeNotice(group: group), to: node))
             case .ask(let id): mailbox.post(.read(id))
             case .forward(let caller, let forwardID, let node, let operation):
                 let ticket = RequestTicket()
@@ -175,6 +176,7 @@ package final class RequestDispatcher: Sendable {
         case .withdraw(let ticket): link?.cancel(ticket)
         case .notify(let request, let node):
             link?.ask(request.encoded(), of: node, timeout: .seconds(5), as: RequestTicket()) { _ in }
+        case .tell(let request, let node): link?.tell(request, to: [node], timeout: .seconds(5))
         }
     }
 

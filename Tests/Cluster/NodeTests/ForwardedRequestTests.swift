@@ -61,13 +61,31 @@ import Testing
                     timeout: 7
                 )
             ),
-            .compareState(group: 1, session: .max, .values(table: "job", keys: [RowKey([.integer(7)])])),
-            .signOfLife, .wake(group: 3), .snapshotAnnounced(group: 2, draft: [1, 2]),
         ]
         for request in requests {
             #expect(try ForwardedRequest(decoding: request.encoded(), by: .installed) == request)
             #expect(ForwardedRequest.kinds.contains(request.encoded()[1]))
         }
+    }
+
+    @Test func `the requests of the node itself keep their released forms`() throws {
+        func check<Request: PeerRequest>(_ request: Request, is bytes: [UInt8]) throws {
+            #expect(request.encoded() == bytes)
+            #expect(try Request(decoding: bytes).encoded() == bytes)
+        }
+        try check(SignOfLife(), is: [2, 187, 0])
+        try check(MembershipRequest(), is: [2, 110, 0])
+        try check(WakeNotice(group: 3), is: [2, 188, 3])
+        try check(SnapshotFailureNotice(group: 3), is: [2, 4, 3])
+        try check(SnapshotAnnouncement(group: 2, draft: [8, 9]), is: [2, 13, 2, 2, 8, 9])
+        try check(CrashExchange(records: []), is: [2, 5, 0, 0])
+        #expect(CrashExchange(records: []).encoded(answer: []) == [2, 5, 0, 0])
+        #expect(SnapshotFailureNotice(group: 3).encoded(answer: PeerReceipt()) == ForwardedAnswer.encode(.done))
+
+        let question = ComparisonQuestion.values(table: "job", keys: [RowKey([.integer(7)])])
+        let sent = ComparisonPeerRequest(group: 1, session: .max, question: question)
+        let read = try ComparisonPeerRequest(decoding: sent.encoded())
+        #expect(read.group == 1 && read.session == .max && read.question == question)
     }
 
     @Test func `only large commands are decoded on another thread`() {
@@ -84,7 +102,7 @@ import Testing
             )
             return ForwardedRequest.toLeader(group: 1, operation).encoded()
         }
-        let other = ForwardedRequest.snapshotAnnounced(group: 1, draft: Array(repeating: 7, count: 5_000)).encoded()
+        let other = SnapshotAnnouncement(group: 1, draft: Array(repeating: 7, count: 5_000)).encoded()
 
         #expect(ForwardedRequest.isLargeCommand(publication(bytes: 5_000)))
         #expect(!ForwardedRequest.isLargeCommand(publication(bytes: 10)))
@@ -100,7 +118,8 @@ import Testing
             [RowChecksum(key: RowKey([.text("k")]), sum: StateDigest(high: 1))],
             isComplete: true
         )
-        #expect(try ForwardedComparison.decode(ForwardedComparison.encode(compared)) == compared)
+        let asked = ComparisonPeerRequest(group: 1, session: 1, question: .check)
+        #expect(try asked.answer(decoding: asked.encoded(answer: compared)) == compared)
         for answer in answers {
             #expect(try ForwardedAnswer.decode(ForwardedAnswer.encode(answer), by: .installed) == answer)
         }

@@ -25,7 +25,8 @@ import Testing
     }
 
     @Test func `the wish for a state is read as it was written`() throws {
-        let wish = ForwardedRequest.snapshotWanted(group: 1, StateRequest(atLeast: LogIndex(1 << 60), from: .leader))
-        #expect(try ForwardedRequest(decoding: wish.encoded(), by: .installed) == wish)
+        let wish = StateRequest(atLeast: LogIndex(1 << 60), from: .leader)
+        let read = try ReplacementStateRequest(decoding: ReplacementStateRequest(group: 1, wanted: wish).encoded())
+        #expect(read.group == 1 && read.wanted == wish)
     }
 }

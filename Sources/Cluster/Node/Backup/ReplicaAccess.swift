@@ -6,6 +6,7 @@ import Gateway
 import Networking
 import RaftCore
 import RaftLog
+import Records
 import ReplicaCore
 import StateMachine
 import StateStore
@@ -68,17 +69,11 @@ struct ReplicaAccess: Sendable {
         guard node != base.node, let link = base.link else { return try await answer(request, group) }
         var request = request
         if base.groups.clusterLevel < 6 { request.isProbe = false }
-        let payload = ForwardedRequest.excerptWanted(group: group, request).encoded()
-        return try ReplicaExcerpt(decoding: await link.request(payload, to: node, timeout: .seconds(30)))
+        return try await link.ask(ReplicaExcerptRequest(group: group, wanted: request), of: node, timeout: .seconds(30))
     }
 
-    /// Responds to another node's request.
-    func answer(_ request: ExcerptRequest, _ group: GroupID, to incoming: IncomingRequest) async {
-        guard let excerpt = try? await answer(request, group) else { return incoming.refuse() }
-        incoming.reply(excerpt.encoded())
-    }
-
-    private func answer(_ request: ExcerptRequest, _ group: GroupID) async throws -> ReplicaExcerpt {
+    /// Reads from this node's replica.
+    func answer(_ request: ExcerptRequest, _ group: GroupID) async throws -> ReplicaExcerpt {
         guard let runner = base.groups[group], runner.isHosted else { throw NodeFailure("it does not host the group") }
         let isConfirmed = request.confirms ? try await catchUp(runner) : false
         let view = runner.view.withLock { $0 }
@@ -185,5 +180,27 @@ struct ReplicaAccess: Sendable {
                 try pace.rest(seconds: 0.02)
             }
         }
+    }
+}
+
+/// Asks for a part of a node's replica, for a backup.
+struct ReplicaExcerptRequest: PeerRequest {
+    static let kind: UInt8 = 50
+
+    let group: GroupID
+    let wanted: ExcerptRequest
+
+    func write(to writer: inout ByteWriter) { writer.write(wanted.encoded()) }
+
+    func write(answer: ReplicaExcerpt, to writer: inout ByteWriter) { writer.append(contentsOf: answer.encoded()) }
+
+    func answer(from reader: inout ByteReader) throws -> ReplicaExcerpt {
+        try ReplicaExcerpt(decoding: reader.rest())
+    }
+}
+
+extension ReplicaExcerptRequest {
+    init(from reader: inout ByteReader, group: GroupID) throws {
+        self.init(group: group, wanted: try ExcerptRequest(decoding: reader.byteArray()))
     }
 }

@@ -166,9 +166,9 @@ package final class ClusterLink: Sendable {
 
     /// Sends a state report to members. Best effort: the replica repeats reports that matter.
     func notify(_ report: StateReport, of group: GroupID, to members: [NodeID]) {
-        let payload = ForwardedRequest.stateReported(group: group, report).encoded()
+        let notice = StateReportNotice(group: group, report: report)
         for member in members where member != node {
-            Task { _ = try? await request(payload, to: member, timeout: .seconds(5)) }
+            Task { _ = try? await ask(notice, of: member, timeout: .seconds(5)) }
         }
     }
 

@@ -1,5 +1,6 @@
 import Basics
 import RaftCore
+import Records
 import ReplicaCore
 import StateMachine
 import StateStore
@@ -42,15 +43,43 @@ final class CrashTracker: Sendable {
     func exchange(with node: NodeID, over link: ClusterLink) async {
         for _ in 0..<20 {
             do {
-                let question = ForwardedRequest.crashes(own).encoded()
-                let answer = try await link.request(question, to: node, timeout: .seconds(5))
-                let decoded = try ForwardedRequest(decoding: answer, by: link.schema.catalogue)
-                if case .crashes(let records) = decoded { note(records, of: node) }
-                return
+                return note(try await link.ask(CrashExchange(records: own), of: node, timeout: .seconds(5)), of: node)
             } catch {
                 // The request stream may not be connected yet.
                 try? await Task.sleep(for: .milliseconds(250))
             }
+        }
+    }
+}
+
+/// The sender's crash records. The answer has the receiver's, in the form of a whole request.
+struct CrashExchange: PeerRequest {
+    static let kind: UInt8 = 5
+
+    let records: [CrashRecord]
+
+    func write(to writer: inout ByteWriter) {
+        writer.write(UInt64(records.count))
+        for record in records {
+            writer.write(record.group)
+            record.mark.write(to: &writer)
+            writer.write(record.times)
+        }
+    }
+
+    func write(answer: [CrashRecord], to writer: inout ByteWriter) {
+        writer.append(contentsOf: CrashExchange(records: answer).encoded())
+    }
+
+    func answer(from reader: inout ByteReader) throws -> [CrashRecord] {
+        try CrashExchange(decoding: reader.rest()).records
+    }
+}
+
+extension CrashExchange {
+    init(from reader: inout ByteReader, group: GroupID) throws {
+        records = try reader.list {
+            CrashRecord(group: try $0.group(), mark: try ExecutionMark(from: &$0), times: try $0.byte())
         }
     }
 }

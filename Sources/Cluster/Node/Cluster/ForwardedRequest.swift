@@ -1,54 +1,29 @@
-import BackupCore
 import Basics
 import ClusterTransport
-import Comparison
 import RaftCore
 import Records
 import ReplicaCore
 import StateMachine
 
-/// A request from one node to another, usually to a group's leader. Times are durations, since clocks differ.
+/// Carries a command or a search to another node. Times are durations, since clocks differ.
+///
+/// These are no `PeerRequest`s, because only the catalogue can decode commands and searches. A request for the leader
+/// also has one of four kinds, and is answered by its group's `RequestDispatcher`, without a task.
 enum ForwardedRequest: Hashable, Sendable {
     /// A request for the leader; answered with a `ForwardedAnswer`.
     case toLeader(group: GroupID, ForwardedLeaderRequest)
     /// An internal command from another group's leader; has no result.
     case schedule(group: GroupID, InternalCommand)
-    /// The caller of a forwarded request has left; has no result.
-    case dismiss(group: GroupID, RequestID)
-    /// The sender takes a backup; answered with a `ReplicaExcerpt`.
-    case excerptWanted(group: GroupID, ExcerptRequest)
-    /// The sender's site and election priority; has no result.
-    case labels(NodeLabels)
-    /// The leader is making a snapshot for the receiver. Carries a `SnapshotOffer` of its draft; has no result.
-    case snapshotAnnounced(group: GroupID, draft: [UInt8])
-    /// The snapshot that the leader offered could not be fetched.
-    case snapshotFailed(group: GroupID)
-    /// The sender's crash records; answered with the receiver's.
-    case crashes([CrashRecord])
-    /// The sender needs a replacement for its state; answered with a `StateResponse`.
-    case snapshotWanted(group: GroupID, StateRequest)
-    /// A report on the sender's state; has no result.
-    case stateReported(group: GroupID, StateReport)
-    /// The sender compares states; answered with a `ComparisonAnswer`.
-    case compareState(group: GroupID, session: UInt64, ComparisonQuestion)
-    /// A node heartbeat, which stands in for those of sleeping groups; has no result.
-    case signOfLife
-    /// Wakes a sleeping group; has no result.
-    case wake(group: GroupID)
-    /// The groups that the sender leads; has no result.
-    case nodeReported(NodeReport)
     /// The sender has no replica of the group; answered by `PlacedQueries`.
     case query(group: GroupID, GroupQuery, isStale: Bool)
-    /// The sender has no leader, and asks whether it is still a member; answered by `MemberUpkeep`.
-    case membershipWanted
 
     static let version = PeerProtocol.version
 
     /// Whether these bytes are a client's command of more than 4 KiB. Commands may overtake each other.
     static func isLargeCommand(_ bytes: [UInt8]) -> Bool { bytes.count > 4 << 10 && bytes.starts(with: [version, 0]) }
 
-    /// The kind numbers of the cases above. Features use the others: see `PeerRequest`.
-    static let kinds = Set<UInt8>(0...13).union([50, 51, 110, 187, 188])
+    /// The kind numbers of the cases above, which no `PeerRequest` may have.
+    static let kinds: Set<UInt8> = [0, 1, 2, 3, 8, 11]
 
     func encoded() -> [UInt8] {
         var writer = ByteWriter(reserving: 512)
@@ -59,71 +34,13 @@ enum ForwardedRequest: Hashable, Sendable {
             writer.write(UInt8(1))
             writer.write(group)
             command.write(to: &writer)
-        case .dismiss(let group, let id):
-            writer.write(UInt8(12))
-            writer.write(group)
-            id.write(to: &writer)
-        case .excerptWanted(let group, let request):
-            writer.write(UInt8(50))
-            writer.write(group)
-            writer.write(request.encoded())
-        case .labels(let labels):
-            ForwardedRequest.begin(51, &writer)
-            writer.write(labels.text)
-        case .snapshotAnnounced(let group, let draft):
-            writer.write(UInt8(13))
-            writer.write(group)
-            writer.write(draft)
-        case .snapshotFailed(let group):
-            writer.write(UInt8(4))
-            writer.write(group)
-        case .crashes(let records):
-            ForwardedRequest.begin(5, &writer)
-            ForwardedRequest.write(records, to: &writer)
-        case .snapshotWanted(let group, let stateRequest):
-            writer.write(UInt8(6))
-            writer.write(group)
-            writer.write(stateRequest.atLeast)
-            writer.write(stateRequest.source.rawValue)
-        case .stateReported(let group, let report):
-            writer.write(UInt8(7))
-            writer.write(group)
-            report.write(to: &writer)
-        case .compareState(let group, let session, let question):
-            writer.write(UInt8(9))
-            writer.write(group)
-            writer.write(session)
-            question.write(to: &writer)
-        case .signOfLife: ForwardedRequest.begin(187, &writer)
-        case .wake(let group):
-            writer.write(UInt8(188))
-            writer.write(group)
-        case .nodeReported(let report):
-            ForwardedRequest.begin(10, &writer)
-            report.write(to: &writer)
         case .query(let group, let query, let isStale):
             writer.write(UInt8(11))
             writer.write(group)
             query.write(to: &writer)
             writer.write(isStale)
-        case .membershipWanted: ForwardedRequest.begin(110, &writer)
         }
         return writer.bytes
-    }
-
-    /// Writes the header of a request that concerns no group of instances.
-    private static func begin(_ kind: UInt8, _ writer: inout ByteWriter) {
-        writer.write(kind)
-        writer.write(GroupID.cluster)
-    }
-
-    private static func write(_ records: [CrashRecord], to writer: inout ByteWriter) {
-        writer.write(UInt64(records.count))
-        for record in records {
-            writer.write(record.group)
-            record.mark.write(to: &writer)
-            writer.write(record.times)
-        }
     }
 
     private static func write(_ forwarded: ForwardedLeaderRequest, _ group: GroupID, to writer: inout ByteWriter) {
@@ -188,74 +105,15 @@ enum ForwardedRequest: Hashable, Sendable {
             let operation = LeaderRequest.transferLeadership(to: node == 0 ? nil : NodeID(node))
             let timeout = try reader.int64()
             self = .toLeader(group: group, ForwardedLeaderRequest(id: id, operation: operation, timeout: timeout))
-        case 13: self = .snapshotAnnounced(group: group, draft: try reader.byteArray())
-        case 4: self = .snapshotFailed(group: group)
-        case 5:
-            self = .crashes(
-                try reader.list {
-                    CrashRecord(group: try $0.group(), mark: try ExecutionMark(from: &$0), times: try $0.byte())
-                }
-            )
-        case 6:
-            let index = try reader.logIndex()
-            let source = try reader.byte()
-            guard let source = StateRequest.Source(rawValue: source) else {
-                throw DecodingFailure("Expected a source of the state of 0 or 1, but got \(source)")
-            }
-            self = .snapshotWanted(group: group, StateRequest(atLeast: index, from: source))
-        case 7: self = .stateReported(group: group, try StateReport(from: &reader))
         case 8:
             let id = try RequestID(from: &reader)
             let operation = LeaderRequest.chooseState(NodeID(try reader.unsigned()))
             let timeout = try reader.int64()
             self = .toLeader(group: group, ForwardedLeaderRequest(id: id, operation: operation, timeout: timeout))
-        case 9:
-            self = .compareState(group: group, session: try reader.unsigned(), try ComparisonQuestion(from: &reader))
-        case 187: self = .signOfLife
-        case 188: self = .wake(group: group)
-        case 10: self = .nodeReported(try NodeReport(from: &reader))
         case 11: self = .query(group: group, try GroupQuery(from: &reader, catalogue), isStale: try reader.bool())
-        case 110: self = .membershipWanted
-        case 12: self = .dismiss(group: group, try RequestID(from: &reader))
-        case 50: self = .excerptWanted(group: group, try ExcerptRequest(decoding: reader.byteArray()))
-        case 51: self = .labels(try NodeLabels(from: &reader))
         default: throw DecodingFailure("Unknown kind of request: \(kind)")
         }
         guard reader.isAtEnd else { throw DecodingFailure("There are extra bytes after the request") }
-    }
-}
-
-extension NodeLabels {
-    fileprivate init(from reader: inout ByteReader) throws {
-        guard let labels = NodeLabels(text: try reader.string()) else {
-            throw DecodingFailure("Expected an election priority and a site, but got other text")
-        }
-        self = labels
-    }
-}
-
-extension StateReport {
-    fileprivate func write(to writer: inout ByteWriter) {
-        writer.write(index)
-        switch finding {
-        case .inapplicable: writer.write(UInt8(0))
-        case .digest(let digest):
-            writer.write(UInt8(1))
-            digest.write(to: &writer)
-        case .supports(let level):
-            writer.write(UInt8(2))
-            level.write(to: &writer)
-        }
-    }
-
-    fileprivate init(from reader: inout ByteReader) throws {
-        let index = try reader.logIndex()
-        switch try reader.byte() {
-        case 0: self.init(index: index, finding: .inapplicable)
-        case 1: self.init(index: index, finding: .digest(try StateDigest(from: &reader)))
-        case 2: self.init(index: index, finding: .supports(try FeatureLevel(from: &reader)))
-        case let other: throw DecodingFailure("Unknown kind of report: \(other)")
-        }
     }
 }
 

@@ -2,6 +2,7 @@ import Basics
 import ClusterTransport
 import Gateway
 import RaftCore
+import Records
 import ReplicaCore
 import StateMachine
 import Synchronization
@@ -36,10 +37,9 @@ struct MemberUpkeep: Sendable {
     }
 
     private func askForMembership() async {
-        let request = ForwardedRequest.membershipWanted.encoded()
         for peer in link.reach.connected.sorted() {
-            guard let answer = try? await link.request(request, to: peer, timeout: .seconds(3)),
-                let members = try? Membership(decoding: answer).configuration.allMembers, !members.isEmpty
+            let answer = try? await link.ask(MembershipRequest(), of: peer, timeout: .seconds(3))
+            guard let members = answer?.configuration.allMembers, !members.isEmpty
             else { continue }
             return note(remover: members.contains(link.node) ? nil : peer)
         }
@@ -55,8 +55,17 @@ struct MemberUpkeep: Sendable {
     }
 
     /// Responds only with a quorum, so that a peer which is behind calls no new member removed.
-    static func answer(_ incoming: IncomingRequest, from groups: NodeGroups) async {
-        guard await groups.cluster.requests.passReadBarrier(timeout: .seconds(2)) else { return incoming.refuse() }
-        incoming.reply(groups.membership.encoded())
+    static func confirmedMembership(of groups: NodeGroups) async throws -> Membership {
+        guard await groups.cluster.requests.passReadBarrier(timeout: .seconds(2)) else { throw PeerHandler.Refusal() }
+        return groups.membership
     }
+}
+
+/// The sender has no leader, and asks whether it is still a member.
+struct MembershipRequest: EmptyPeerRequest {
+    static let kind: UInt8 = 110
+
+    func write(answer: Membership, to writer: inout ByteWriter) { writer.append(contentsOf: answer.encoded()) }
+
+    func answer(from reader: inout ByteReader) throws -> Membership { try Membership(decoding: reader.rest()) }
 }

@@ -30,10 +30,7 @@ final class PresenceExchange: Sendable {
             return outcome.news
         }
         guard isSignDue else { return }
-        let payload = ForwardedRequest.signOfLife.encoded()
-        for peer in link.reach.connected {
-            link.ask(payload, of: peer, timeout: .seconds(1), as: RequestTicket()) { _ in }
-        }
+        link.tell(SignOfLife(), to: link.reach.connected, timeout: .seconds(1))
     }
 
     func heard(_ node: NodeID) { update { $0.heard(node, now: clock.now) } }
@@ -61,4 +58,10 @@ final class PresenceExchange: Sendable {
             }
         }
     }
+}
+
+/// A node heartbeat, which stands in for those of sleeping groups.
+struct SignOfLife: EmptyPeerRequest {
+    typealias Answer = Void
+    static let kind: UInt8 = 187
 }

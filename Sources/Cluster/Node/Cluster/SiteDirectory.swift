@@ -1,6 +1,7 @@
 import Basics
 import ClusterTransport
 import RaftCore
+import Records
 import ReplicaCore
 import Synchronization
 import System
@@ -62,7 +63,7 @@ final class SiteDirectory: Sendable {
 
     /// Sends the labels to newly connected peers and saves changes, until cancelled.
     func run(link: ClusterLink, folder: String) async {
-        let payload = ForwardedRequest.labels(labels[link.node] ?? .standard).encoded()
+        let payload = LabelsNotice(labels: labels[link.node] ?? .standard).encoded()
         await every(.milliseconds(500), sleepsFirst: true) {
             for peer in link.reach.connected where state.withLock({ $0.told.insert(peer).inserted }) {
                 link.ask(payload, of: peer, timeout: .seconds(5), as: RequestTicket()) { result in
@@ -107,5 +108,24 @@ extension NodeConfiguration {
             )
         }
         labels = valid
+    }
+}
+
+/// The sender's site and election priority.
+struct LabelsNotice: PeerRequest {
+    typealias Answer = PeerReceipt
+    static let kind: UInt8 = 51
+
+    let labels: NodeLabels
+
+    func write(to writer: inout ByteWriter) { writer.write(labels.text) }
+}
+
+extension LabelsNotice {
+    init(from reader: inout ByteReader, group: GroupID) throws {
+        guard let labels = NodeLabels(text: try reader.string()) else {
+            throw DecodingFailure("Expected an election priority and a site, but got other text")
+        }
+        self.init(labels: labels)
     }
 }

@@ -34,7 +34,7 @@ final class SnapshotExchange: SnapshotInstalling {
     private struct Draft {
         let files: Made
         /// The encoded request that announces it to a follower.
-        let announcement: [UInt8]
+        let announcement: SnapshotAnnouncement
         var told: Set<NodeID> = []
     }
 
@@ -85,8 +85,7 @@ final class SnapshotExchange: SnapshotInstalling {
                 }
             },
             decline: { group, leader in
-                let note = ForwardedRequest.snapshotFailed(group: group).encoded()
-                _ = try? await link.request(note, to: leader, timeout: .seconds(5))
+                _ = try? await link.ask(SnapshotFailureNotice(group: group), of: leader, timeout: .seconds(5))
             }
         )
         self.logger = logger
@@ -150,7 +149,7 @@ final class SnapshotExchange: SnapshotInstalling {
                 state[group]?.draft?.told.insert(peer.id).inserted == true ? state[group]?.draft?.announcement : nil
             }
             guard let announcement else { continue }
-            Task { [link] in _ = try? await link.request(announcement, to: peer.id, timeout: .seconds(5)) }
+            Task { [link] in _ = try? await link.ask(announcement, of: peer.id, timeout: .seconds(5)) }
         }
     }
 
@@ -218,7 +217,7 @@ final class SnapshotExchange: SnapshotInstalling {
 
     private func begin(_ draft: Made, of group: GroupID) throws {
         let offer = try SnapshotOffer(id: draft.id, manifest: draft.manifest).encoded()
-        let announcement = ForwardedRequest.snapshotAnnounced(group: group, draft: offer).encoded()
+        let announcement = SnapshotAnnouncement(group: group, draft: offer)
         state.withLock { $0[group]?.draft = Draft(files: draft, announcement: announcement) }
     }
 

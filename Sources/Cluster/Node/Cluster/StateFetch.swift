@@ -59,10 +59,10 @@ struct StateFetch {
         _ timeout: Int64,
         _ obstacle: inout (text: String, isOfOnePeer: Bool)
     ) async throws -> StateResponse? {
-        let question = ForwardedRequest.snapshotWanted(group: group, stateRequest).encoded()
+        let question = ReplacementStateRequest(group: group, wanted: stateRequest)
         do {
-            let bytes = try await transport.request(question, to: peer, timeout: .milliseconds(timeout))
-            let answer = try StateResponse(decoding: bytes)
+            let bytes = try await transport.request(question.encoded(), to: peer, timeout: .milliseconds(timeout))
+            let answer = try question.answer(decoding: bytes)
             switch answer {
             case .here: break
             case .notYet:

@@ -210,32 +210,3 @@ private final class SilentHandler: TransportHandler {
     func identityRefused(by peer: NodeID, reason: String, isFinal: Bool) {}
     func serve(_ request: BulkRequest) -> BulkAnswer { .refused("this node does not run") }
 }
-
-/// The wire format. The payload of `here` is a `SnapshotOffer`.
-extension StateResponse {
-    func encoded() -> [UInt8] {
-        var writer = ByteWriter(reserving: 64)
-        writer.write(ForwardedRequest.version)
-        switch self {
-        case .here(let bytes):
-            writer.write(UInt8(0))
-            writer.write(bytes)
-        case .notYet: writer.write(UInt8(1))
-        case .notLeader: writer.write(UInt8(2))
-        }
-        return writer.bytes
-    }
-
-    /// - Throws: `DecodingFailure`.
-    init(decoding bytes: [UInt8]) throws {
-        var reader = ByteReader(bytes)
-        try PeerProtocol.checkVersion(of: "an answer", &reader)
-        switch try reader.byte() {
-        case 0: self = .here(try reader.byteArray())
-        case 1: self = .notYet
-        case 2: self = .notLeader
-        case let other: throw DecodingFailure("Unknown kind of answer: \(other)")
-        }
-        guard reader.isAtEnd else { throw DecodingFailure("There are extra bytes after the answer") }
-    }
-}

@@ -126,11 +126,11 @@ final class ClusterComparison: Sendable {
                     if node == self.node {
                         return (request.node, await self.own.answer(request.question, group, session))
                     }
-                    let payload = ForwardedRequest.compareState(group: group, session: session, request.question)
+                    let asked = ComparisonPeerRequest(group: group, session: session, question: request.question)
                     do {
                         let link = self.link
-                        let bytes = try await link?.request(payload.encoded(), to: node, timeout: Self.patience)
-                        return (request.node, try ForwardedComparison.decode(bytes ?? []))
+                        let bytes = try await link?.request(asked.encoded(), to: node, timeout: Self.patience)
+                        return (request.node, try asked.answer(decoding: bytes ?? []))
                     } catch {
                         return (request.node, .failed("it did not answer: \(error)"))
                     }
@@ -143,19 +143,32 @@ final class ClusterComparison: Sendable {
     }
 }
 
-/// Encodes a member's response for the node that runs the comparison.
-enum ForwardedComparison {
-    static func encode(_ answer: ComparisonAnswer) -> [UInt8] {
-        var writer = ByteWriter(reserving: 256)
-        writer.write(ForwardedRequest.version)
-        answer.write(to: &writer)
-        return writer.bytes
+/// A question of the node that runs a comparison.
+struct ComparisonPeerRequest: PeerRequest {
+    static let kind: UInt8 = 9
+
+    let group: GroupID
+    let session: UInt64
+    let question: ComparisonQuestion
+
+    func write(to writer: inout ByteWriter) {
+        writer.write(session)
+        question.write(to: &writer)
     }
 
-    /// - Throws: `DecodingFailure`.
-    static func decode(_ bytes: [UInt8]) throws -> ComparisonAnswer {
-        var reader = ByteReader(bytes)
+    func write(answer: ComparisonAnswer, to writer: inout ByteWriter) {
+        PeerProtocol.writeVersion(to: &writer)
+        answer.write(to: &writer)
+    }
+
+    func answer(from reader: inout ByteReader) throws -> ComparisonAnswer {
         try PeerProtocol.checkVersion(of: "an answer", &reader)
         return try ComparisonAnswer(from: &reader)
+    }
+}
+
+extension ComparisonPeerRequest {
+    init(from reader: inout ByteReader, group: GroupID) throws {
+        self.init(group: group, session: try reader.unsigned(), question: try ComparisonQuestion(from: &reader))
     }
 }

@@ -1,12 +1,12 @@
 package import Basics
 package import Records
 
-/// A request from a node service to the same service on another node, with the forms of both directions.
+/// A request from one node to another, with the forms of both directions.
 package protocol PeerRequest: Sendable {
     /// `Void` and what is `BinaryCodable` need no code for their form.
     associatedtype Answer: Sendable
 
-    /// Never reused, because nodes of different releases talk to each other. `ForwardedRequest` has the node's own.
+    /// Never reused, because nodes of different releases talk to each other. `ForwardedRequest.kinds` are taken.
     static var kind: UInt8 { get }
     /// The group that it concerns. Defaults to group 0.
     var group: GroupID { get }

@@ -1,6 +1,7 @@
 import Basics
 import ClusterTransport
 import RaftCore
+import Records
 import ReplicaCore
 import Synchronization
 
@@ -63,10 +64,7 @@ final class ReportExchange: Sendable {
                 directory.tick(members: members, now: now)
             }
             guard let link else { return }
-            let payload = ForwardedRequest.nodeReported(report).encoded()
-            for peer in link.reach.connected {
-                link.ask(payload, of: peer, timeout: .seconds(2), as: RequestTicket()) { _ in }
-            }
+            link.tell(NodeReportNotice(report: report), to: link.reach.connected, timeout: .seconds(2))
         }
     }
 
@@ -107,5 +105,21 @@ final class ReportExchange: Sendable {
                 runner.update(elsewhere: isHere ? nil : GroupTopology(leader: leader, members: known))
             }
         }
+    }
+}
+
+/// The groups that the sender leads.
+struct NodeReportNotice: PeerRequest {
+    typealias Answer = PeerReceipt
+    static let kind: UInt8 = 10
+
+    let report: NodeReport
+
+    func write(to writer: inout ByteWriter) { report.write(to: &writer) }
+}
+
+extension NodeReportNotice {
+    init(from reader: inout ByteReader, group: GroupID) throws {
+        self.init(report: try NodeReport(from: &reader))
     }
 }
