@@ -76,15 +76,15 @@ final class TaskMailer: NodeService {
             services[(any HealthGateway).self]?.report(finding, by: AlarmKind.taskMail.name)
         }
         defer { report(nil) }
-        while !Task.isCancelled {
+        await every(Self.pause) {
             do {
-                guard try await rounds.next() else { continue }
-                report(try await rounds.retry(waiting.withLock { $0 }))
+                while !Task.isCancelled {
+                    if try await rounds.next() { return report(try await rounds.retry(waiting.withLock { $0 })) }
+                }
             } catch {
                 guard !Task.isCancelled else { return }
                 node.logger.warning("cannot tell people of their tasks", metadata: ["error": "\(error)"])
             }
-            try? await Task.sleep(for: Self.pause)
         }
     }
 }

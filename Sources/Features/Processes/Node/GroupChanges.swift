@@ -6,6 +6,7 @@ import RaftCore
 import Records
 import ReplicaCore
 import Synchronization
+import System
 
 /// A group's latest changes, read once for all listeners: from this node's log, or from a node that has the group. It
 /// starts at the first poll, and discards everything soon after the last.
@@ -61,7 +62,11 @@ actor GroupChanges {
 
     private func follow() async {
         let reader = ChangeReader(runner, base)
-        while let askedAt, ContinuousClock.now - askedAt < Self.patience {
+        await waitUntil(pause: Self.pace) {
+            guard let asked = askedAt, ContinuousClock.now - asked < Self.patience else {
+                (rounds, position, askedAt) = ([], nil, nil)
+                return true
+            }
             let end = applied
             if runner.isElsewhere {
                 for round in await askAnother(after: position) { keep(round) }
@@ -70,9 +75,8 @@ actor GroupChanges {
             } else {
                 position = end
             }
-            try? await Task.sleep(for: Self.pace)
+            return false
         }
-        (rounds, position, askedAt) = ([], nil, nil)
     }
 
     private func keep(_ round: ChangeRound) {

@@ -7,6 +7,7 @@ import OutboundHTTP
 import Records
 import StateMachine
 import Subscriptions
+import System
 
 /// What the workers of subscriptions use of their node.
 struct DeliveryContext: Sendable {
@@ -31,11 +32,13 @@ struct DeliveryContext: Sendable {
 
     /// Repeats a command until it is executed. Nil only if the task is cancelled.
     func insist(on command: some SubscriptionCommand) async -> SubscriptionAnswer? {
-        while !Task.isCancelled {
-            if let answer = await send(command) { return answer }
-            try? await Task.sleep(for: .milliseconds(250))
+        guard !Task.isCancelled else { return nil }
+        var answer: SubscriptionAnswer?
+        await waitUntil(pause: .milliseconds(250)) {
+            answer = await send(command)
+            return answer != nil
         }
-        return nil
+        return answer
     }
 
     /// Like `insist`, but a cancelled task tries once too, because the command records what has happened.

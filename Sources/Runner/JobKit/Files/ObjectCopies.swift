@@ -1,5 +1,6 @@
 import Glibc
 import Synchronization
+import System
 
 /// Downloaded objects that a runner keeps for a while, so that a loop does not fetch its object for every page.
 final class ObjectCopies: JobResource {
@@ -33,7 +34,7 @@ final class ObjectCopies: JobResource {
         }
         guard isFirst else { return }
         Task.detached { [weak self] in
-            repeat { try? await Task.sleep(for: .seconds(60)) } while self?.dropIdle() == true
+            await waitUntil(pause: .seconds(60), sleepsFirst: true) { self?.dropIdle() != true }
         }
     }
 
