@@ -384,6 +384,8 @@ class Jobs(unittest.TestCase):
         )
         (error,) = self.run_jobs({"html": "x", "eInvoice": {"xml": "hours.csv"}})
         self.assertIn("not well-formed XML", error["message"])
+        (self.files / "ubl.xml").write_text('<u:Invoice xmlns:u="urn:oasis:names:specification:ubl:schema:xsd:Invoice-2"/>')
+        self.assert_failures(({"html": "x", "eInvoice": {"xml": "ubl.xml"}}, "BAD_CONTENT", "is UBL"))
 
     @unittest.skipUnless(shutil.which("verapdf"), "optional: veraPDF is not installed")
     def test_verapdf_accepts_pdf_a(self):

@@ -47,6 +47,7 @@ RESOURCE_TYPES = {
 }
 ATTACHMENT_TYPES = {".xml": "text/xml", ".csv": "text/csv", ".txt": "text/plain", ".pdf": "application/pdf"}
 FACTUR_X = "urn:factur-x:pdfa:CrossIndustryDocument:invoice:1p0#"
+UBL = "urn:oasis:names:specification:ubl:"
 # In lower case, the preferred one first.
 INVOICE_NAMES = ("factur-x.xml", "zugferd-invoice.xml", "xrechnung.xml", "order-x.xml")
 INVOICE_BYTES = 256 << 20
@@ -252,7 +253,9 @@ def attach(pdf: Any, attachments: list[Message]) -> None:
         name, content = attachment["name"], Path(attachment["file"]).read_bytes()
         relationship = "/Unspecified"
         if profile := attachment.get("profile"):
-            check_invoice(content)
+            if check_invoice(content).startswith(UBL):
+                text = "The e-invoice is UBL, but ZUGFeRD and Factur-X hold CII. Write CII, or send the XML by itself"
+                raise Failure("BAD_CONTENT", text)
             # These two profiles do not hold a whole invoice.
             relationship = "/Data" if profile in ("MINIMUM", "BASIC WL") else "/Alternative"
         kind = (RESOURCE_TYPES | ATTACHMENT_TYPES).get(Path(name).suffix.lower(), "application/octet-stream")
@@ -281,11 +284,21 @@ def attach(pdf: Any, attachments: list[Message]) -> None:
     pdf.catalog["AF"] = references
 
 
-def check_invoice(content: bytes) -> None:
+def check_invoice(content: bytes) -> str:
+    """Returns the namespace and the name of the root element."""
+    names = []
+
+    def start(name: str, _: object) -> None:
+        names.append(name)
+        parser.StartElementHandler = None
+
+    parser = expat.ParserCreate(namespace_separator=" ")
+    parser.StartElementHandler = start
     try:
-        expat.ParserCreate().Parse(content, True)
+        parser.Parse(content, True)
     except expat.ExpatError as error:
         raise Failure("BAD_CONTENT", f"The e-invoice is not well-formed XML: {error}. Correct the file") from None
+    return names[0]
 
 
 def complete_archival(pdf: Any, metadata: Any, attachments: list[Message]) -> None:
