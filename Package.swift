@@ -302,7 +302,10 @@ let targets: [Target] = [
     .clang(
         "Features/Plugins/Kit",
         named: "CPluginKit",
-        exclude: ["accounting", "erp", "frame", "kafka", "messaging", "mqtt", "rabbitmq", "sdk", "shop", "template"]
+        exclude: [
+            "accounting", "einvoice", "erp", "frame", "kafka", "messaging", "mqtt", "rabbitmq", "sdk", "shop",
+            "template",
+        ]
     ),
     .model("Plugins", uses: ["StateMachine"]),
     .feature("Processes", .standard, uses: ["BuiltInJobs", "Bundles", "TimeZones"]),

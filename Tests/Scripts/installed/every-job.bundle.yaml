@@ -24,5 +24,12 @@ steps:
       consultant: 29098
       client: 55003
       fiscalYearStart: "2026-01-01"
+  - einvoice.write:
+      file: invoice.xml
+      invoice:
+        {number: R-1, date: "2026-03-01", dueDate: "2026-03-31", currency: EUR, buyer: {name: Buyer, country: DE},
+         seller: {name: Seller, country: DE, vatId: DE123456789}, lines: [{name: Tea, quantity: 1, price: 100, taxRate: 19}]}
+  - pdf: {html: "<p>Invoice</p>", eInvoice: {xml: invoice.xml}, saveTo: invoice.pdf}
+  - {id: invoice, einvoice.read: {file: invoice.pdf}}
 outputs:
-  results: =[shell.output, web.status, rows.rows[1].sales, copied.inserted, pdf.pages, batch.bookings]
+  results: =[shell.output, web.status, rows.rows[1].sales, copied.inserted, pdf.pages, batch.bookings, floor(invoice.bookingAmount)]

@@ -6,7 +6,7 @@ package import PluginHost
 package enum PluginKit {
     /// These share the files in the folder `messaging`.
     private static let messaging = ["kafka", "mqtt", "rabbitmq"]
-    private static let shipped = ["accounting", "erp", "shop"] + messaging
+    private static let shipped = ["accounting", "einvoice", "erp", "shop"] + messaging
 
     /// The plug-in at a path. If there is nothing, the path may be the name of a shipped plug-in.
     package static func load(_ path: String) throws -> PluginPackage {

@@ -128,7 +128,7 @@ package struct PluginsCommand: AsyncParsableCommand {
         )
 
         @Argument(
-            help: "A folder or zip file with a plugin.json, or a shipped plug-in: accounting, erp or shop.",
+            help: "A folder or zip file with a plugin.json, or a shipped plug-in: accounting, einvoice, erp or shop.",
             completion: .file()
         )
         var path: String

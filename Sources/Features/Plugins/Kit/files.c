@@ -15,6 +15,39 @@ static const void *const files[] = {
     "accounting/plugin.json", (const unsigned char[]){
 #embed "accounting/plugin.json"
     , 0},
+    "einvoice/einvoice.py", (const unsigned char[]){
+#embed "einvoice/einvoice.py"
+    , 0},
+    "einvoice/invoice_codes.py", (const unsigned char[]){
+#embed "einvoice/invoice_codes.py"
+    , 0},
+    "einvoice/invoice_draft.py", (const unsigned char[]){
+#embed "einvoice/invoice_draft.py"
+    , 0},
+    "einvoice/invoice_files.py", (const unsigned char[]){
+#embed "einvoice/invoice_files.py"
+    , 0},
+    "einvoice/invoice_issuing.py", (const unsigned char[]){
+#embed "einvoice/invoice_issuing.py"
+    , 0},
+    "einvoice/invoice_reader.py", (const unsigned char[]){
+#embed "einvoice/invoice_reader.py"
+    , 0},
+    "einvoice/invoice_rules.py", (const unsigned char[]){
+#embed "einvoice/invoice_rules.py"
+    , 0},
+    "einvoice/invoice_shape.py", (const unsigned char[]){
+#embed "einvoice/invoice_shape.py"
+    , 0},
+    "einvoice/invoice_sums.py", (const unsigned char[]){
+#embed "einvoice/invoice_sums.py"
+    , 0},
+    "einvoice/invoice_writer.py", (const unsigned char[]){
+#embed "einvoice/invoice_writer.py"
+    , 0},
+    "einvoice/plugin.json", (const unsigned char[]){
+#embed "einvoice/plugin.json"
+    , 0},
     "erp/erp.py", (const unsigned char[]){
 #embed "erp/erp.py"
     , 0},

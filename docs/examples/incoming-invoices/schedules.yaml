@@ -1,0 +1,4 @@
+schedules:
+  invoice-mail:
+    processDefinitionId: invoice-mail
+    mailbox: {connection: invoices, folder: INBOX, moveTo: Done}

@@ -1,0 +1,1 @@
+name: incoming-invoices
