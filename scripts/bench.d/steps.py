@@ -1,4 +1,4 @@
-"""What steps cost: SQL beside HTTP, a transform beside DuckDB, and a lookup beside Miller."""
+"""What steps cost: SQL beside HTTP, a transform beside DuckDB, a lookup beside Miller, and reading an e-invoice."""
 
 import argparse
 import csv
@@ -21,6 +21,8 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "Tests/Scenarios"))
 harness = import_module("harness")
 databases = import_module("databases")
 file_servers = import_module("file_servers")
+einvoices = import_module("einvoices")
+plugin_support = import_module("plugin_support")
 
 ROUNDS = 3
 TYPES = {"id": "integer", "net": "number", "count": "integer", "day": "date", "paid": "boolean"}
@@ -39,6 +41,21 @@ start = time.process_time()
 database.execute('''copy (select id, name, round(net * 1.19, 2) as gross from read_csv('orders.csv',
     types={id: bigint, net: 'decimal(12,2)', count: bigint, day: date, paid: boolean}) where count > 1) to 'peer.csv' ''')
 print(time.process_time() - start)
+"""
+LXML = """
+import sys, time
+from lxml import etree
+content = open("invoice.xml", "rb").read()
+start = time.process_time()
+for _ in range(int(sys.argv[1])):
+    etree.fromstring(content)
+print(time.process_time() - start)
+"""
+EMPTY_PLUGIN = """
+from thalweg_plugin import Plugin
+plugin = Plugin()
+plugin.job("nothing")(lambda job: {})
+plugin.run()
 """
 
 
@@ -142,8 +159,30 @@ def lookup(thalweg: Any, rows: int, stack: ExitStack) -> None:
     check_results(thalweg)
 
 
+def invoice(thalweg: Any, rows: int, stack: ExitStack) -> None:
+    count = 500
+    einvoices.install(thalweg, stack.callback)
+    plugins = plugin_support.Plugins(thalweg.api)
+    manifest = {"id": "empty", "version": "1", "protocol": 1, "command": ["python3", "empty.py"]}
+    files = {"plugin.json": json.dumps(manifest | {"jobs": {"nothing": {}}}), "empty.py": EMPTY_PLUGIN}
+    plugins.enable(files | {"thalweg_plugin.py": plugin_support.SDK})
+    plugins.wait("empty", "running")
+    thalweg.run_bundle((harness.PROJECT / "docs/examples/incoming-invoices/sample-invoice.bundle.yaml").read_text())
+    thalweg.cli("objects", "get", "samples/invoice.xml", "--output", thalweg.files / "invoice.xml")
+
+    def loop(step: object) -> float:
+        return cost(thalweg, {"each": f"=for n in 1..{count} return n", "steps": [step]})
+
+    def floor() -> float:
+        parsing = subprocess.check_output(["/usr/bin/python3", "-c", LXML, str(count)], cwd=thalweg.files)
+        return loop({"empty.nothing": {}}) + float(parsing)
+
+    read = {"einvoice.read": {"file": "invoice.xml"}}
+    compare(f"Reading {count} e-invoices to as many empty jobs and lxml's parses", lambda: loop(read), floor, 2)
+
+
 def main() -> None:
-    parts = {"sql": sql, "transform": transform, "lookup": lookup}
+    parts = {"sql": sql, "transform": transform, "lookup": lookup, "invoice": invoice}
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--only", action="append", choices=parts, help="measure only this; repeatable")
     parser.add_argument("--rows", type=int, default=1_000_000, help="of each file (default: a million)")
