@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import re
+import shutil
+import signal
 import subprocess
 import sys
 import tempfile
@@ -73,25 +75,31 @@ def _embedded(pdf: bytearray) -> bytes:
         if not numbers:
             others = ", ".join(f"'{name[:60]}'" for _, name in listed[:20]) or "no attachments"
             raise Failure("NO_INVOICE", f"The PDF has no e-invoice, but {others}. Ask its sender for one.", final=True)
-        contents = (_detach("-save", number, "-o", "/dev/stdout", file.name) for number in numbers)
+        contents = (_attachment(file.name, number) for number in numbers)
         first = next(contents)
         if len(numbers) > 10 or any(other != first for other in contents):
             raise bad_content("The PDF has several e-invoices")
         return first
 
 
+def _attachment(pdf: str, number: str) -> bytes:
+    # Not through /dev/stdout, which needs the /proc that a sandbox under systemd lacks.
+    with tempfile.NamedTemporaryFile() as file:
+        _detach("-save", number, "-o", file.name, pdf)
+        return file.read()
+
+
 def _detach(*arguments: str) -> bytes:
-    try:
-        process = subprocess.Popen(["pdfdetach", *arguments], stdout=subprocess.PIPE, stderr=subprocess.DEVNULL)
-    except FileNotFoundError:
-        text = "pdfdetach is missing. Install it with: apt install poppler-utils"
-        raise Failure("NOT_SUPPORTED", text, final=True) from None
+    if not shutil.which("pdfdetach"):
+        raise Failure("NOT_SUPPORTED", "pdfdetach is missing. Install it with: apt install poppler-utils", final=True)
+    command = ["prlimit", f"--fsize={FILE_BYTES}", "--core=0", "pdfdetach", *arguments]
+    process = subprocess.Popen(command, stdout=subprocess.PIPE, stderr=subprocess.DEVNULL)
     deadline = threading.Timer(_PDF_SECONDS, process.kill)
     deadline.start()
     with process:
         output = process.stdout.read(FILE_BYTES + 1) if process.stdout else b""
     deadline.cancel()
-    if len(output) > FILE_BYTES:
+    if len(output) > FILE_BYTES or process.returncode == -signal.SIGXFSZ:
         raise _too_large()
     if process.returncode != 0:
         raise bad_content("The PDF is damaged or encrypted")
