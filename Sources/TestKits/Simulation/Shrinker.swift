@@ -38,7 +38,7 @@ package struct Shrinker {
         var options = best.options
         change(&options)
         let report = self.scenario.run(seed: self.seed, options: options)
-        guard !report.violations.isEmpty else { return false }
+        guard !report.violations.isEmpty, report.events <= best.report.events else { return false }
         best = (options, report)
         return true
     }
