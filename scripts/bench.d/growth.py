@@ -21,6 +21,8 @@ AIM = 1.8
 PERIOD_MICROSECONDS = 20_000
 # The same clients serve three nodes and six.
 CREATORS, ACTIVATORS, COMPLETERS, OPEN_LIMIT = 96, 12, 96, 600
+# A busy node sends this many instances in a row to one group. That takes a limited node a minute, and others a second.
+RUN_LENGTH = 2_048
 CREATION = b'{"processDefinitionId": "one-task"}'
 ACTIVATION = b'{"type": "work", "timeout": 60000, "maxJobsToActivate": 32, "requestTimeout": 1000}'
 
@@ -184,6 +186,10 @@ async def run(arguments: argparse.Namespace, stack: ExitStack) -> dict[str, floa
         load.ports = [machine.port for machine in machines]
         leaders = await wait_for_growth(observer, 2 * arguments.seconds)
         growing = time.monotonic() - began
+        print("waiting for each node to choose a group anew", file=sys.stderr)
+        settled = load.created + RUN_LENGTH * len(machines)
+        while load.created < settled:
+            await asyncio.sleep(1)
         six, used_by_six = await load.measure(machines, arguments)
         load.is_creating = False
         search = ("POST", "/v2/process-instances/search", b'{"filter": {"state": "ACTIVE"}, "page": {"limit": 1}}')
