@@ -137,7 +137,8 @@ struct ComparisonReport {
 
     private static func lines(_ group: ComparedGroup, _ style: TextStyle) -> [String] {
         let name = "group \(group.group)"
-        let nodes = group.members.map { String($0.nodeID) }.joined(separator: ", ")
+        let compared = group.members.filter { ($0.absence ?? "").isEmpty }
+        let nodes = compared.map { String($0.nodeID) }.joined(separator: ", ")
         let index = group.index.map { String($0) } ?? ""
         var lines: [String]
         switch group.verdict {
