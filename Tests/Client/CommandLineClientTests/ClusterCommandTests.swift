@@ -304,7 +304,7 @@ private func view(_ members: [(Int, String, Bool, Int?)], status: String = statu
         let report = ComparisonReport(try JSONText.parse(Array(text.utf8)))
         #expect(
             report.lines(style: .plain) == [
-                "DIFFERENT  group 1: the states of nodes 1, 2, 3, 4 differ at entry 7",
+                "DIFFERENT  group 1: the states of nodes 1, 2, 3 differ at entry 7",
                 "  - the rows of node 2 do not match its digest: they were changed from outside",
                 "  - node 4 was left out: it is away", "  - the majority: node 1, node 3",
                 "  - rows of instances that have ended differ; they are on their way to the history", "  variable 12",
