@@ -3,7 +3,7 @@ import RaftCore
 
 /// A log that can give one entry a wrong term, for a planted defect.
 final class MisreadStorage: RaftStorage {
-    /// What the next question for the term of this index is told.
+    /// The next lookup of this index returns this term.
     var misread: EntryID?
     private let stored: MemoryStorage
 
