@@ -254,6 +254,6 @@ class SignOnTests(BrowserTest):
         expect(page.locator(".account")).to_contain_text("Grace Hopper")
         expect(page.locator(".page h1")).to_have_text("Processes")
         self.assertEqual(page.url, f"{node.address}/#/processes")
-        expect(page.get_by_role("link", name="Editor")).to_have_count(0)
+        expect(page.locator("nav a[href='#/editor']")).to_have_count(0)
         press(page, "Log out")
         expect(page.get_by_role("button", name="Log in with single sign-on")).to_be_visible()

@@ -376,9 +376,21 @@ class WorkTests(BrowserTest):
 
         page = self.open(self.node, "about", before=lose_it_once)
 
-        page.get_by_role("link", name="Tasks").click()
+        page.get_by_role("link", name="Inbox").click()
 
         expect(page.locator("h1")).to_have_text("Tasks")
+
+    def test_the_menu_is_short_and_leads_to_every_page_of_a_section(self):
+        page = self.open(self.node, "about", width=900, height=700)
+        self.assertLessEqual(page.locator(".menu a").count(), 10)
+        self.assertTrue(page.locator(".menu").evaluate("menu => menu.scrollHeight <= menu.clientHeight"))
+
+        page.locator(".menu").get_by_role("link", name="Processes").click()
+        page.get_by_role("navigation", name="Pages of Processes").get_by_role("link", name="Incidents").click()
+
+        expect(page.locator("h1")).to_have_text("Incidents")
+        expect(page.locator("nav [aria-current]")).to_have_text(["Processes", "Incidents"])
+        self.check_accessibility(page)
 
     def test_a_hidden_tab_asks_nothing_and_catches_up_after_an_hour(self):
         instance = self.api.start("one-task")

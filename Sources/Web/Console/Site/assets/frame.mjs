@@ -16,7 +16,7 @@ import { shortTime } from './figures.mjs';
 import { askForm } from './forms.mjs';
 import { chooseZone, isZone, timeZone, zoneNames } from './locale.mjs';
 import { account } from './login.mjs';
-import { menu, rail } from './menu.mjs';
+import { menu, rail, sectionTabs } from './menu.mjs';
 import { loadingProblemText, problemText } from './notices.mjs';
 import { isFor } from './pages.mjs';
 import { button, heading, nothing } from './parts.mjs';
@@ -229,6 +229,7 @@ export function frame(console) {
         h(
             'main',
             { id: 'content', key: 'content', tabindex: -1, 'data-colour': colour },
+            !fills && sectionTabs(console),
             holdBanner(console),
             freshness(console),
             isReady && unknownTenantBanner(console),

@@ -1,11 +1,11 @@
-// The main menu. Where it is long, its sections fold, and the browser remembers which ones the reader keeps open.
+// The main menu has an entry for each section, whose pages are tabs above the page.
 
 import { h } from './element.mjs';
 import { entryOf, isListed, navigation, sections } from './pages.mjs';
-import { hasText, t } from './text.mjs';
+import { t } from './text.mjs';
 
-/** So many entries need no headings. */
-const shortLength = 10;
+/** Whoever has no more pages than this gets them all in the menu. */
+const shortLength = 8;
 
 /** On a narrow screen the menu is one row: it moves to the page that was opened, and is then left to the reader. */
 function showCurrent(node) {
@@ -15,21 +15,6 @@ function showCurrent(node) {
     node.scrollLeft = current.offsetLeft - (node.clientWidth - current.offsetWidth) / 2;
     const below = current.getBoundingClientRect().bottom - node.getBoundingClientRect().bottom;
     if (below > 0) node.scrollTop += below + current.offsetHeight;
-}
-
-/** The section of the page that is shown is open, unless the reader has folded it there. */
-function fold(console, name, current) {
-    const mark = `section ${name}`;
-    const kept = localStorage.getItem(mark);
-    // A second open section would push the last headings out of a window of 900 pixels.
-    const isUsual = name === sections[1] && [sections[0], undefined].includes(current);
-    const isOpen = name === current ? !console.local[mark] : kept ? kept === 'open' : isUsual;
-    const onclick = () => {
-        localStorage.setItem(mark, isOpen ? 'folded' : 'open');
-        console.change({ [mark]: isOpen });
-    };
-    const props = { type: 'button', 'aria-expanded': String(isOpen), onclick };
-    return h('button', props, t(`section.${name}`));
 }
 
 const raisedAlarms = ({ status }) => status.data?.alarms.items.filter(alarm => alarm.state === 'raised').length;
@@ -49,24 +34,39 @@ export function rail(console) {
     );
 }
 
+/** The pages behind each entry of the reader's menu. */
+function entriesOf(console) {
+    const shown = navigation.map((pages, index) => ({
+        section: sections[index],
+        pages: pages.filter(page => isListed(page, console)),
+    }));
+    const all = shown.flatMap(({ pages }) => pages);
+    return all.length > shortLength ? shown.filter(({ pages }) => pages.length) : all.map(page => ({ pages: [page] }));
+}
+
+const pageName = page => t(`page.${page || 'overview'}`);
+const entryName = ({ section, pages }) => (pages.length > 1 ? t(`section.${section}`) : pageName(pages[0]));
+
 export function menu(console) {
     const raised = raisedAlarms(console);
-    const badge = page => page === 'alarms' && raised > 0 && [' ', h('span', { class: 'count is-bad' }, raised)];
     const current = entryOf(console.route.page);
-    const entry = page =>
-        h(
-            'a',
-            { key: page, href: `#/${page}`, 'aria-current': current === page && 'page' },
-            t(`page.${page || 'overview'}`),
-            badge(page),
-        );
-    const shown = navigation.map(pages => pages.filter(page => isListed(page, console)));
-    const currentSection = sections[navigation.findIndex(pages => pages.includes(current))];
-    const section = (pages, index) => {
-        const name = sections[index];
-        const folds = pages.length > 0 && shown.flat().length > shortLength && hasText(`section.${name}`);
-        const head = folds && fold(console, name, currentSection);
-        return h('div', { key: name }, head, pages.map(entry));
+    const link = entry => {
+        const [first, second] = entry.pages;
+        const mark = entry.pages.includes(current) && (second ? 'true' : 'page');
+        const badge = first === 'alarms' && raised > 0 && [' ', h('span', { class: 'count is-bad' }, raised)];
+        const title = second && entry.pages.map(pageName).join(', ');
+        return h('a', { key: first, href: `#/${first}`, title, 'aria-current': mark }, entryName(entry), badge);
     };
-    return h('nav', { class: 'menu', 'aria-label': t('menu'), changed: showCurrent }, shown.map(section));
+    return h('nav', { class: 'menu', 'aria-label': t('menu'), changed: showCurrent }, entriesOf(console).map(link));
+}
+
+/** The pages that share the menu's entry with the one that is shown. */
+export function sectionTabs(console) {
+    const current = entryOf(console.route.page);
+    const entry = entriesOf(console).find(({ pages }) => pages.length > 1 && pages.includes(current));
+    if (!entry) return undefined;
+    const tab = page =>
+        h('a', { key: page, href: `#/${page}`, 'aria-current': page === current && 'page' }, pageName(page));
+    const label = t('menu.section', { name: entryName(entry) });
+    return h('nav', { class: 'section-tabs', key: 'tabs', 'aria-label': label }, entry.pages.map(tab));
 }

@@ -9,7 +9,8 @@ import { t } from './text.mjs';
  *
  * - `name`: the first part of the address. The text `page.NAME` labels it in the menu
  * - `isFor`: a function of the console that says whether the reader has any use for the page
- * - `section` and `order`: its place in the menu; or `parent`, the page whose menu entry it belongs to
+ * - `section` and `order`: its entry of the menu, and its place among the tabs there; or `parent`, the page whose
+ *   tab it belongs to
  * - `isListed`: optionally, such a function that keeps it out of the menu of some who may open it
  * - `isOfAllTenants`: true if the choice of a tenant does not apply, as in the sections `cluster` and `other`
  * - `key`: optionally, the letter that opens it after `g`
@@ -50,8 +51,11 @@ export async function fetchAllPages() {
     for (const { name } of panels) await fetchPanel(name).catch(() => {});
 }
 
-/** The text `section.NAME` is the heading of each but the first. */
-export const sections = ['work', 'processes', 'jobs', 'data', 'integration', 'cluster', 'other'];
+/** The entries of the menu. The text `section.NAME` labels one that has several pages. */
+export const sections = [
+    ...['overview', 'alarms', 'work', 'processes', 'jobs'],
+    ...['design', 'data', 'integration', 'cluster', 'other'],
+];
 
 /** What the menu leads to, in its sections. */
 export const navigation = sections.map(section =>

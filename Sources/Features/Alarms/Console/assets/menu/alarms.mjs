@@ -3,7 +3,7 @@
 import { seesCluster } from '../rights.mjs';
 
 export const pages = [
-    { name: 'alarms', isFor: seesCluster, section: 'work', order: 90, key: 'a', isOfAllTenants: true },
+    { name: 'alarms', isFor: seesCluster, section: 'alarms', order: 10, key: 'a', isOfAllTenants: true },
 ];
 
 export const panels = [{ name: 'alarms', isFor: seesCluster, order: 30 }];

@@ -3,12 +3,12 @@
 import { may } from '../rights.mjs';
 
 export const pages = [
-    { name: 'editor', isFor: console => may(console, 'RESOURCE CREATE'), section: 'jobs', order: 50, key: 'e' },
-    { name: 'forms', isFor: console => may(console, 'RESOURCE READ'), section: 'processes', order: 24 },
+    { name: 'editor', isFor: console => may(console, 'RESOURCE CREATE'), section: 'design', order: 10, key: 'e' },
+    { name: 'forms', isFor: console => may(console, 'RESOURCE READ'), section: 'design', order: 24 },
     {
         name: 'decisions',
         isFor: console => may(console, 'DECISION_DEFINITION READ_DECISION_DEFINITION'),
-        section: 'processes',
+        section: 'design',
         order: 26,
     },
 ];

@@ -11,7 +11,7 @@ const hasOnlyInbox = console =>
     ![seesProcesses, seesInstances, seesCluster].some(sees => sees(console));
 
 export const pages = [
-    { name: '', isFor: console => !hasOnlyInbox(console), section: 'work', order: 10, key: 'o' },
+    { name: '', isFor: console => !hasOnlyInbox(console), section: 'overview', order: 10, key: 'o' },
     { name: 'processes', isFor: seesProcesses, section: 'processes', order: 20, key: 'p' },
     { name: 'process', isFor: seesProcesses, parent: 'processes' },
     { name: 'instances', isFor: seesInstances, section: 'processes', order: 30, key: 'i' },

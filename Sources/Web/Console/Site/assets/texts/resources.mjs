@@ -1,6 +1,9 @@
 // Texts of the menu, of lists of resources and of the log viewer: English, German.
 
 export const resourceTexts = {
+    'menu.section': ['Pages of {name}', 'Seiten von {name}'],
+    'section.work': ['Inbox', 'Eingang'],
+    'section.design': ['Design', 'Entwurf'],
     'section.processes': ['Processes', 'Prozesse'],
     'section.jobs': ['Automation', 'Automatisierung'],
     'section.data': ['Data', 'Daten'],
