@@ -301,7 +301,7 @@ class ConnectionTestTests(PlacementCase):
         (folder / "books.db").touch()
         connection = {"type": "sqlite", "settings": {"path": str(folder / "books.db")}, "processes": ["closing"]}
         self.api.call("PUT", f"{OWN}/connections/books", connection)
-        self.assertIn("no runner has taken the test", tested()["detail"])
+        self.assertIn("no runner has taken the job", tested()["detail"])
         Runner(self)
         self.assertRegex(tested()["detail"], "^NOT_ALLOWED: .*--allow-folder")
         Runner(self, "--label", "office", folder=folder)

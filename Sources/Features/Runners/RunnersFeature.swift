@@ -12,14 +12,18 @@ package struct RunnersFeature: Feature {
 
     package var routes: [Route] {
         RunnerRoutes.routes + RunnerListRoutes.routes + WholeLogRoutes.routes + ConnectionRoutes.routes
-            + JobPlacementRoutes.routes + WorkFileRoutes.routes
+            + JobPlacementRoutes.routes + WorkFileRoutes.routes + InspectionRoutes.routes
     }
 
     package var viewRules: [ViewRule] {
         [
             ViewRule(.jobLog, needs: .readInstance, on: "processDefinitionId"),
             ViewRule(.lock) { $0.all(if: $0.access.allows(.readInstance)) },
-            ViewRule(.connection) { $0.access.allows(.updateSystem) ? [] : $0.granted(.listConnection, on: "name") },
+            // Whoever may deploy can use them, under any process id.
+            ViewRule(.connection) {
+                $0.access.allows(.updateSystem) || $0.access.allows(.deploy)
+                    ? [] : $0.granted(.listConnection, on: "name")
+            },
         ]
             + [View.runner, .runnerProfile, .folderBinding].map { view in
                 ViewRule(

@@ -14,6 +14,10 @@ extension LeasedWork.Work {
                 return .completed(variables: JSONValue(members: ["result": result]))
             }
             let with = cluster.job.variables.member("with") ?? .null
+            if let inspection = BuiltInJobs.InspectionKind(rawValue: kind) {
+                let result = try await jobs.inspect(inspection, with: with, cluster)
+                return .completed(variables: JSONValue(members: ["result": result]))
+            }
             let (result, preview) = try await jobs.dryRun(kind, with: with, cluster.attempt, cluster: cluster)
             return .completed(variables: JSONValue(members: ["result": result, "_preview": preview]))
         }

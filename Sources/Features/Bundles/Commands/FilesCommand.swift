@@ -1,3 +1,4 @@
+import BuiltInJobs
 import CommandLineClient
 import CommandParsing
 import Glibc
@@ -77,7 +78,7 @@ struct FilesInspectCommand: ParsableCommand {
             } catch let failure as JobFailure {
                 throw ClientFailure.refused(TerminalText.sanitized(failure.text))
             }
-            try Console.lines(isJSON ? [document(found).compactText] : lines(found).map(TerminalText.sanitized))
+            try Console.lines(isJSON ? [found.json.compactText] : lines(found).map(TerminalText.sanitized))
         }
     }
 
@@ -101,25 +102,6 @@ struct FilesInspectCommand: ParsableCommand {
         if let skipRows { options.set("skipRows", .count(skipRows)) }
         if noHeader { options.set("header", .bool(false)) }
         return options
-    }
-
-    private func document(_ found: Inspection) -> JSONValue {
-        var (schema, doubts) = (JSONObject(), JSONObject())
-        for column in found.columns where !column.field.isEmpty {
-            schema.set(column.name, .object(column.field))
-            if let doubt = column.doubt { doubts.set(column.name, .string(doubt)) }
-        }
-        func text(_ text: String?) -> JSONValue { text.map { .string($0) } ?? .null }
-        return JSONValue(members: [
-            "format": .string(found.format), "encoding": text(found.encoding),
-            "byteOrderMark": .bool(found.hasByteOrderMark), "delimiter": text(found.delimiter),
-            "sheet": text(found.sheet), "sheets": .array(found.sheets.map(text)),
-            "headerLine": found.headerLine.map { .count($0) } ?? .null,
-            "columns": .array(found.columns.map { text($0.name) }), "schema": .object(schema),
-            "doubts": .object(doubts), "problems": .array(found.problems.map(text)),
-            "sampledRows": .count(found.rowCount), "isComplete": .bool(found.isComplete), "rows": .array(found.rows),
-            "isReadable": .bool(found.isReadable), "widths": .array(found.widths.map { .object($0) }),
-        ])
     }
 
     private func lines(_ found: Inspection) -> [String] {

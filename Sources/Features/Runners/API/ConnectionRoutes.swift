@@ -163,8 +163,14 @@ enum ConnectionRoutes {
         // These faults need no runner to show.
         _ = try opened(row, call)
         if PluginManifest.id(in: row.type) != nil { _ = try await call.plugin(withConnectionType: row.type) }
-        let (works, detail) = try await ConnectionTrial(row, call).verdict()
-        return .message(ConnectionTestResult(works: works, detail: detail))
+        let arguments = JSONValue(members: ["connection": .string(name)])
+        let kind = JobDeclaration.connectionTestKind
+        switch try await RunnerErrand(kind, with: arguments, using: row, in: tenantID, call).outcome() {
+        case .problem(let text): return .message(ConnectionTestResult(works: false, detail: text))
+        case .result(let value):
+            let (works, detail) = (value.objectValue?["works"], value.objectValue?["detail"])
+            return .message(ConnectionTestResult(works: works == .bool(true), detail: detail?.stringValue ?? ""))
+        }
     }
 
     @Sendable
@@ -176,7 +182,7 @@ enum ConnectionRoutes {
         guard let name = try body.string("name") ?? claim.connection, named.contains(name) else {
             throw Problem.invalid("The job's variable 'with' names no 'connection'")
         }
-        let user = claim.elementID == ConnectionTrial.elementID ? nil : "\(claim.processID)/\(claim.elementID)"
+        let user = claim.elementID == RunnerErrand.elementID ? nil : "\(claim.processID)/\(claim.elementID)"
         return .json(try await reveal(name, tenantID: claim.tenantID, processID: claim.processID, user: user, call))
     }
 
@@ -207,7 +213,7 @@ enum ConnectionRoutes {
         return try JSONParser.parse(Array(settings.utf8)).objectValue?[ZoneSetting.key] ?? .string("UTC")
     }
 
-    private static func stored(_ name: String, tenantID: String, _ call: Call) async throws -> ConnectionRecord {
+    static func stored(_ name: String, tenantID: String, _ call: Call) async throws -> ConnectionRecord {
         guard let found = try await call.rows(of: .connection, named: name, tenantID: tenantID).first else {
             throw Problem.notFound("No connection named '\(name)' exists. List them with 'thalweg connections'")
         }

@@ -8,9 +8,12 @@ import ProcessEngine
 import Runners
 import StateMachine
 
-/// Tests a connection as the only job of a dry run, so that it reaches a runner in the same way as a real job.
-struct ConnectionTrial {
-    typealias Verdict = (works: Bool, detail: String)
+/// Asks a runner something, as the only job of a dry run, so that the question reaches it in the same way as a real job.
+struct RunnerErrand {
+    enum Outcome {
+        case result(JSONValue)
+        case problem(String)
+    }
 
     static let elementID = "_connection_test"
     /// Shorter than the timeout of clients.
@@ -21,15 +24,20 @@ struct ConnectionTrial {
     private let call: Call
     private let run: Key
 
-    /// - Parameter caller: has been found to have the permission.
-    init(_ connection: ConnectionRecord, _ caller: Call) async throws {
+    /// - Parameters:
+    ///   - kind: what the runner is to do. It names the run, too.
+    ///   - connection: the one that `arguments` name.
+    ///   - caller: has been found to have the permission.
+    init(_ kind: String, with arguments: JSONValue, using connection: ConnectionRecord?, in tenantID: String, _ caller: Call)
+        async throws
+    {
         call = caller.asNode
         // A connection that is restricted to some processes is given to no other.
-        let model = Self.model(processID: connection.processes.first ?? "thalweg-connection-test")
+        let model = Self.model(of: kind, processID: connection?.processes.first ?? "thalweg-" + kind)
         let start = Command.StartDryRun(
-            DeploymentResource(name: "connection-test.bpmn", content: Array(model.utf8)),
-            variables: VariableDocument([.init(name: "name", value: JSONValue.string(connection.name).serialized())]),
-            tenantID: connection.tenantID
+            DeploymentResource(name: kind + ".bpmn", content: Array(model.utf8)),
+            variables: VariableDocument([.init(name: "arguments", value: arguments.serialized())]),
+            tenantID: tenantID
         )
         guard let started = try await call.submitFurther(Command(start)).createdInstance else {
             throw Call.unexpectedAnswer(Command.StartDryRun.name)
@@ -37,7 +45,7 @@ struct ConnectionTrial {
         run = started.processInstanceKey
     }
 
-    func verdict() async throws -> Verdict {
+    func outcome() async throws -> Outcome {
         let start = ContinuousClock.now
         let isListed = try await call.page(SearchRequest(view: .runner)).rows.contains {
             $0.text("settings", of: .runner).firstRange(of: JobDeclaration.dryRunKind) != nil
@@ -46,17 +54,16 @@ struct ConnectionTrial {
         while true {
             try await Task.sleep(for: .milliseconds(20) + min((.now - start) / 4, .milliseconds(500)))
             if let result = try await first(.variable, View.variable.equals("name", .text("result"))) {
-                let value = try JSONParser.parse(Array(result.text("value", of: .variable).utf8)).objectValue
-                return (value?["works"] == .bool(true), value?["detail"]?.stringValue ?? "")
+                return .result(try JSONParser.parse(Array(result.text("value", of: .variable).utf8)))
             }
             if let incident = try await first(.incident) {
-                return (false, incident.text("errorMessage", of: .incident))
+                return .problem(incident.text("errorMessage", of: .incident))
             }
             let worker = try await first(.job)?.text("worker", of: .job) ?? ""
             if .now - start > (expectsRunner || !worker.isEmpty ? Self.patience : Self.patienceWithoutRunners) {
                 // It may have ended just now.
                 _ = try? await call.submitFurther(.cancelInstance(run))
-                return (false, Self.silence(of: worker))
+                return .problem(Self.silence(of: worker))
             }
         }
     }
@@ -71,26 +78,27 @@ struct ConnectionTrial {
             return "no answer within \(patience.components.seconds) seconds on the runner '\(worker)'. "
                 + "Check that it reaches the server, and whether its log shows a crash of the driver"
         }
-        return "no runner has taken the test. Start one that may work on \(jobType) in this tenant, "
+        return "no runner has taken the job. Start one that may work on \(jobType) in this tenant, "
             + "and check that no job limit or hold keeps the job from it"
     }
 
     private static let jobType = JobDeclaration.typePrefix + JobDeclaration.dryRunKind
 
-    private static func model(processID: String) -> String {
-        """
+    private static func model(of kind: String, processID: String) -> String {
+        let name = kind.prefix(1).uppercased() + kind.dropFirst().replacing("-", with: " ")
+        return """
         <definitions xmlns="http://www.omg.org/spec/BPMN/20100524/MODEL" \
         xmlns:zeebe="http://camunda.org/schema/zeebe/1.0" id="_definitions" targetNamespace="urn:thalweg">
-          <process id="\(XMLText.escaped(processID))" name="Connection test" isExecutable="true">
+          <process id="\(XMLText.escaped(processID))" name="\(name)" isExecutable="true">
             <startEvent id="_start"/>
             <sequenceFlow id="_flow" sourceRef="_start" targetRef="\(elementID)"/>
             <serviceTask id="\(elementID)">
               <extensionElements>
                 <zeebe:taskDefinition type="\(jobType)" retries="1"/>
                 <zeebe:taskHeaders>
-                  <zeebe:header key="\(JobDeclaration.dryRunHeader)" value="\(JobDeclaration.connectionTestKind)"/>
+                  <zeebe:header key="\(JobDeclaration.dryRunHeader)" value="\(kind)"/>
                 </zeebe:taskHeaders>
-                <zeebe:ioMapping><zeebe:input source="={connection: name}" target="with"/></zeebe:ioMapping>
+                <zeebe:ioMapping><zeebe:input source="=arguments" target="with"/></zeebe:ioMapping>
               </extensionElements>
             </serviceTask>
           </process>
