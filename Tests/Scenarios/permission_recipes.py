@@ -331,6 +331,10 @@ simple("/dry-runs", body=TRIAL)
 recipe("/dry-runs/.*")(lambda site, _: Sample([site.post(f"{OWN}/dry-runs", **TRIAL)["processInstanceKey"]]))
 
 
+simple("/inspections/file", body={"from": {"file": "object://samples/a.csv"}})
+recipe("/inspections/tables")(lambda site, _: Sample(body={"connection": site.parameter("connections", "name")}))
+
+
 @recipe(r"/job-logs/parts/\{name}(/text)?")
 def log_part(site, _):
     return Sample([site.admin.call("GET", f"{OWN}/job-logs/parts")["items"][0]["name"]])

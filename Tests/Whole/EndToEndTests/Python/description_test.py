@@ -272,6 +272,8 @@ def walk_as_runner():
         call("POST", "/v2/deployments", files=[("resources", ("built-in.bpmn", model.read()))])
     step("PUT /thalweg/v1/connections/{name}", {"type": "plain", "settings": {"a": "b"}})
     step("POST /thalweg/v1/connections/{name}/test")
+    step("POST /thalweg/v1/inspections/file", {"from": {"file": "object://samples/a.csv"}})
+    step("POST /thalweg/v1/inspections/tables", {"connection": "a", "table": "a", "columns": [{"name": "id"}]})
     step("POST /thalweg/v1/connections/{name}/check", {"type": "plain"})
     for kind in ["lock", "alarm"]:
         variables = {"kind": kind, "arguments": {"connection": "a"}}
