@@ -142,7 +142,8 @@ let linkerFlags: [String] = {
             path: "Tests/\(folder)",
             exclude: exclude,
             swiftSettings: Optimization.standard.settings,
-            linkerSettings: [.unsafeFlags(["-use-ld=lld"])]
+            // The sanitizer, which uses the quick settings, brings its own allocator.
+            linkerSettings: [.unsafeFlags(["-use-ld=lld"])] + (isQuick ? [] : [.linkedLibrary("mimalloc")])
         )
     }
 }

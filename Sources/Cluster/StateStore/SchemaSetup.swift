@@ -41,9 +41,24 @@ extension Schema {
     ) throws {
         let found = try database.userVersion()
         let level = max(found, Self.level(at: featureLevel))
-        let changes = try missing(in: database, kind, at: Self.featureLevel(at: level))
+        let reached = Self.featureLevel(at: level)
+        var changes = try missing(in: database, kind, at: reached)
+        if try Self.dropEmptyTables(widenedBy: changes, in: database) {
+            changes = SchemaChange.all(for: tables(of: kind), in: kind, at: reached, stored: try StoredSchema(database))
+        }
         try SchemaChange.apply(changes, to: database, progress: progress)
         if level > found { try database.execute("PRAGMA main.user_version=\(level)") }
+    }
+
+    /// SQLite parses the whole schema again for each added column, so creating an empty table anew is much quicker.
+    ///
+    /// - Returns: whether any was dropped.
+    private static func dropEmptyTables(widenedBy changes: [SchemaChange], in database: Database) throws -> Bool {
+        let empty = try Set(changes.compactMap(\.widenedTable)).sorted().filter {
+            try database.int64("SELECT EXISTS(SELECT 1 FROM main.\($0))") == 0
+        }
+        for table in empty { try database.execute("DROP TABLE main.\(table)") }
+        return !empty.isEmpty
     }
 
     /// What a file lacks of a feature level.

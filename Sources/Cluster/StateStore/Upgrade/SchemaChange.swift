@@ -15,6 +15,8 @@ struct SchemaChange {
     let sql: String
     /// Set for an index on an existing table, the only change that reads rows.
     var entries: Entries?
+    /// Set for a column.
+    var widenedTable: String?
 
     /// What the entries of an index are made of.
     struct Entries {
@@ -39,7 +41,11 @@ struct SchemaChange {
             var changes =
                 count.map { count in
                     sql.storedColumns.dropFirst(count).map {
-                        SchemaChange(subject: "column \(name).\($0.name)", sql: sql.addition(of: $0))
+                        SchemaChange(
+                            subject: "column \(name).\($0.name)",
+                            sql: sql.addition(of: $0),
+                            widenedTable: name
+                        )
                     }
                 } ?? [SchemaChange(subject: "table \(name)", sql: sql.tableCreation)]
             for index in sql.table.indexes where kind == .state || index.servesSearches {
