@@ -20,7 +20,7 @@ enum Optimization {
     /// Where servers and simulations spend their time. Optimised in debug builds too, with checks left on, because the
     /// tests take several times as long otherwise.
     case hot
-    /// What every request passes through. Optimised in debug builds too, because some faults show only in such code.
+    /// What every request or heartbeat passes through. Optimised in debug builds too: some faults show only then.
     case serving
     /// Optimised in release builds.
     case standard
@@ -190,7 +190,12 @@ let targets: [Target] = [
 
     .library("Cluster/BackupCore", .hot, uses: ["RaftCore", "StateMachine"]),
     .library("Cluster/ClusterCertificates", uses: ["Basics", "System"]),
-    .library("Cluster/ClusterTransport", uses: ["Networking", "Protobuf", "RaftCore"], exclude: ["Wire/Wire.proto"]),
+    .library(
+        "Cluster/ClusterTransport",
+        .serving,
+        uses: ["Networking", "Protobuf", "RaftCore"],
+        exclude: ["Wire/Wire.proto"]
+    ),
     .library("Cluster/Comparison", .hot, uses: ["StateMachine"]),
     .library("Cluster/Gateway", .serving, uses: ["Comparison"]),
     .library("Cluster/InstanceRecords", .hot, uses: ["BPMNModel", "StateMachine"]),
@@ -260,7 +265,7 @@ let targets: [Target] = [
     // MARK: Features
 
     .feature("Alarms", uses: ["MailTransport"]),
-    .model("Alarms", uses: ["EventStream", "Gateway", "RaftCore"]),
+    .model("Alarms", .serving, uses: ["EventStream", "Gateway", "RaftCore"]),
     .feature("Authoring", uses: ["ProcessesFeature"]),
     .model("Authoring", .cold, uses: ["ProcessEngine"]),
     .feature("Backup", uses: ["SetupFeature"]),

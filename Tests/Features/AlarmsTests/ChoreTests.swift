@@ -29,7 +29,7 @@ import Testing
     @Test(arguments: [false, true]) func `a chore that stops halfway or is stuck raises its alarm`(isStuck: Bool) {
         announce(.upgrade)
         world[1].facts.backlog?.reported = [difference]
-        world.run(seconds: isStuck ? 1_790 : 30)
+        world.run(seconds: isStuck ? 1_790 : 30, tick: 1_000)
         #expect(world.told() == [])
 
         if !isStuck { announce(nil) }
