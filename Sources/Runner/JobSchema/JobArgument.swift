@@ -57,6 +57,12 @@ package struct JobArgument: Sendable {
     /// False for one that is accepted without effect, and so is left out of the reference.
     package private(set) var hasEffect = true
     package private(set) var syntax: Syntax?
+    /// The arguments that must be given with this one, and those that must not. These and `choices` repeat what the job
+    /// checks in its own words, so that authors learn it while they type.
+    package private(set) var companions: [String] = []
+    package private(set) var rivals: [String] = []
+    /// All texts that work; empty for any.
+    package private(set) var choices: [String] = []
 
     package init(_ name: String, _ type: ValueType, _ summary: String, default defaultValue: JSONValue? = nil) {
         self.name = name
@@ -75,6 +81,15 @@ package struct JobArgument: Sendable {
     package func written(as syntax: Syntax) -> JobArgument { changed { $0.syntax = syntax } }
 
     package func oneOf(_ group: String) -> JobArgument { changed { $0.group = group } }
+
+    package func needing(_ names: String...) -> JobArgument { changed { $0.companions = names } }
+
+    package func excluding(_ names: String...) -> JobArgument { changed { $0.rivals = names } }
+
+    package func choosing(from texts: [String]) -> JobArgument { changed { $0.choices = texts } }
+
+    /// The type that a value has to have in order to work.
+    package var narrowestType: ValueType { choices.isEmpty ? type : .words(choices) }
 
     /// An argument may be declared several times, for different actions.
     package func only(for actions: String...) -> JobArgument { changed { $0.actions = actions } }

@@ -4,7 +4,7 @@ package import JobSchema
 
 /// How rows are stored, as `from`, `to` or a loop says.
 package struct RowFormat {
-    enum Kind: String {
+    enum Kind: String, CaseIterable {
         case csv, xlsx, json, jsonl, xml, fixed
 
         init?(path: String) {
@@ -29,7 +29,7 @@ package struct RowFormat {
             "format",
             .text,
             "`csv`, `xlsx`, `json`, `jsonl`, `xml` or `fixed`. Unless given, the file's extension."
-        ),
+        ).choosing(from: Kind.allCases.map(\.rawValue)),
         JobArgument(
             "encoding",
             .text,

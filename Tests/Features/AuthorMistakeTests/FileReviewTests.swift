@@ -36,6 +36,14 @@ struct FileReviewTests {
         ("{transform: {from: {file: a.json}, schema: {day: {type: date}}, map: day}}", ""),
         ("{file: {action: copy, path: a}}", "missing-argument"),
         ("{file: {action: =day, path: a}}", ""),
+        ("{transform: {from: {file: a.csv}, to: {connection: a, table: b, key: id}}}", "type-mismatch"),
+        ("{transform: {from: {file: a.csv}, to: {connection: a, table: b, key: [id, 1], atomic: =true}}}", ""),
+        ("{transform: {from: {file: a.csv, format: excel, skipRows: '2'}}}", "type-mismatch; type-mismatch"),
+        ("{transform: {from: {file: a.csv}, to: {table: b}}}", "missing-argument"),
+        ("{transform: {from: {file: a.csv}, to: {connection: '', table: ''}}}", "missing-argument; missing-argument"),
+        ("{transform: {from: {file: a.csv, text: a}}}", "unknown-argument"),
+        ("{mail: {connection: a, to: a@b.example, attachments: 'a-${{ day }}.pdf'}}", "type-mismatch"),
+        ("{lock: 5}, {lock: {name: a, timeToLive: '${{ 5 }}m', permits: '${{ 2 }}'}}", ""),
         ("{job: work, if: day > today()}", "type-mismatch date(day)"),
         ("{job: work, if: who.aeg > 1}", "unknown-entry age"),
         (
@@ -87,6 +95,12 @@ struct FileReviewTests {
         ("work", #"<z:output source="=customer.raw" target="a"/>"#, ""),
         ("work", #"<z:input source="total" target="total"/>"#, "missing-equals ="),
         ("thalweg:http", "", "missing-argument"),
+        ("thalweg:transform", #"<z:input source='="a.csv"' target="with.from"/>"#, "type-mismatch"),
+        ("thalweg:lock", #"<z:input source="a" target="with.name"/><z:input source="=2" target="with.permits"/>"#, ""),
+        (
+            "thalweg:lock", #"<z:input source='={name: 1, permits: "2"}' target="with"/>"#,
+            "type-mismatch; type-mismatch"
+        ),
         ("thalweg:http", #"<z:input source="=a" target="with.ulr"/>"#, "missing-argument; unknown-argument"),
         ("thalweg:http", #"<z:input source="=a" target="with"/><z:input source="GET" target="with.method"/>"#, ""),
         (

@@ -67,12 +67,16 @@ struct ListedJobKind: APIMessage {
     var summary = ""
     var needs: String?
     var arguments: [ListedJobArgument] = []
+    var shortText: String?
+    var shortList: String?
 
     mutating func fields(_ visitor: inout MessageVisitor) {
         visitor.field("type", &self.type, .text)
         visitor.field("description", &self.summary, .text)
         visitor.nullable("needs", &self.needs, .words(["command", "host", "folder"]))
         visitor.field("arguments", &self.arguments, .list(.message))
+        visitor.nullable("shortText", &self.shortText, .text)
+        visitor.nullable("shortList", &self.shortList, .text)
     }
 }
 
@@ -84,6 +88,7 @@ struct ListedJobArgument: APIMessage {
     var values: [String] = []
     var actions: [String] = []
     var defaultValue = JSONValue.null
+    var form = JSONValue.null
 
     mutating func fields(_ visitor: inout MessageVisitor) {
         visitor.field("name", &self.name, .text)
@@ -93,6 +98,7 @@ struct ListedJobArgument: APIMessage {
         visitor.field("values", &self.values, .list(.text))
         visitor.field("actions", &self.actions, .list(.text))
         visitor.field("default", &self.defaultValue, .json())
+        visitor.field("form", &self.form, .json())
     }
 }
 

@@ -3,6 +3,7 @@ import BPMNParsing
 import Basics
 import BuiltInJobs
 import Bundles
+import FEELChecking
 import HTTPAPI
 import JobSchema
 import PluginsFeature
@@ -41,6 +42,7 @@ enum ValidationRoute {
         var findings: [ValidationFinding] = []
         var warnings: [String] = []
         var model: String?
+        var faults: [PlacedFinding] = []
         do {
             if BundleFile.isNamed(name) {
                 let bundle = try CompiledBundle.compile(
@@ -51,15 +53,29 @@ enum ValidationRoute {
                 )
                 (warnings, model) = (bundle.warnings, String(decoding: bundle.model, as: UTF8.self))
             } else {
-                warnings = try BPMNParser.parse(content, resourceName: name).warnings
+                let parsed = try BPMNParser.parse(content, resourceName: name)
+                (warnings, faults) = (parsed.warnings, ExpressionReview.faultsOfJobs(in: parsed.processes))
                 // These come as text, without the position that a finding has.
                 if let tasks = BundleRoutes.tasks(in: resource, plugins) { warnings += tasks.errors + tasks.warnings }
             }
-            warnings += ExpressionReview([(name, content)]).warnings
+            let told = Set(faults.map { $0.warning(in: name) })
+            warnings += ExpressionReview([(name, content)]).warnings.filter { !told.contains($0) }
         } catch {
             findings = error.findings
         }
-        return FileValidationResult(findings: findings.map(Self.shown), warnings: warnings, model: model)
+        let shown = findings.map(Self.shown) + faults.map(Self.shown)
+        return FileValidationResult(findings: shown, warnings: warnings, model: model)
+    }
+
+    private static func shown(_ fault: PlacedFinding) -> FileValidationFinding {
+        FileValidationFinding(
+            line: 0,
+            column: 0,
+            elementID: fault.elementID,
+            rule: fault.finding.code.rawValue,
+            message: fault.finding.message,
+            advice: fault.finding.advice
+        )
     }
 
     private static func shown(_ finding: ValidationFinding) -> FileValidationFinding {

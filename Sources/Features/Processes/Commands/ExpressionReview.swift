@@ -140,6 +140,16 @@ package struct ExpressionReview {
 
     // MARK: Built-in jobs in models
 
+    /// What makes a built-in job fail whatever the data. Unlike a bundle, a model is deployed with it.
+    package static func faultsOfJobs(in processes: [ProcessModel]) -> [PlacedFinding] {
+        let all = processes.flatMap { process in
+            process.elements.flatMap { element in
+                Self.findings(ofJobIn: element, of: process).map { PlacedFinding($0, elementID: element.id) }
+            }
+        }
+        return Array(all.filter(\.finding.code.isCertain).prefix(PlacedFinding.limit))
+    }
+
     private static func findings(ofJobIn element: Element, of process: ProcessModel) -> [FEELFinding] {
         guard case .literal(let type)? = element.job?.type, type.hasPrefix(JobDeclaration.typePrefix),
             case let kind = type.dropFirst(JobDeclaration.typePrefix.count).prefix(while: { $0 != "@" }),
@@ -147,7 +157,8 @@ package struct ExpressionReview {
         else { return [] }
         let hasOwn = element.inputMappings.contains { $0.target.first == "with" }
         if !hasOwn, process.elements.contains(where: Self.passesArguments) { return [] }
-        return Self.arguments(of: element).map { JobReview(job, arguments: $0).findings.map(\.finding) } ?? []
+        return Self.arguments(of: element).map { JobReview(job, arguments: $0, in: .model).findings.map(\.finding) }
+            ?? []
     }
 
     /// The process that a built-in `start` job names, unless it is computed.
@@ -188,6 +199,9 @@ package struct ExpressionReview {
         switch node {
         case .located(let inner, _): return Self.value(of: inner)
         case .constant(.string(let text)): return .string(text)
+        case .constant(.boolean(let flag)): return .bool(flag)
+        case .constant(.number(let number)):
+            return JSONNumber(text: number.description).map { .number($0) } ?? JobReview.computed
         case .list(let elements): return .array(elements.map(Self.value))
         case .context(let entries):
             var object = JSONObject()

@@ -15,8 +15,10 @@ package enum SQLJob: JobRules {
         "Runs a query or statements on a database.",
         arguments: [
             JobArgument("connection", .connection, "A connection of the type `postgres`, `sqlite` or `odbc`.").required,
-            JobArgument("query", .sql, "A statement that returns rows.").oneOf("work"),
-            JobArgument("statement", .sql, "A statement that changes something.").oneOf("work"),
+            JobArgument("query", .sql, "A statement that returns rows.").oneOf("work")
+                .excluding("statement", "statements"),
+            JobArgument("statement", .sql, "A statement that changes something.").oneOf("work")
+                .excluding("statements"),
             JobArgument("statements", .list(.sql), "Several statements, in one transaction.").oneOf("work"),
             parameters,
             JobArgument(

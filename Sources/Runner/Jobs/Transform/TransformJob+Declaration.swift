@@ -58,11 +58,13 @@ extension TransformJob: BuiltInJob {
 
     private static let sourceMembers =
         [
-            JobArgument("file", .text, "The path of a file or object.").written(as: .path).oneOf("source"),
-            JobArgument("text", .text, "The content itself.").oneOf("source"),
-            JobArgument("rows", .list(.any), "The rows themselves.").oneOf("source"),
-            JobArgument("query", .sql, "A query for the database of `connection`.").oneOf("source"),
-            JobArgument("connection", .connection, "With `query`: the database."),
+            JobArgument("file", .text, "The path of a file or object.").written(as: .path).oneOf("source")
+                .excluding("text", "rows", "query"),
+            JobArgument("text", .text, "The content itself.").oneOf("source").excluding("rows", "query"),
+            JobArgument("rows", .list(.any), "The rows themselves.").oneOf("source").excluding("query"),
+            JobArgument("query", .sql, "A query for the database of `connection`.").oneOf("source")
+                .needing("connection"),
+            JobArgument("connection", .connection, "With `query`: the database.").needing("query"),
             SQLJob.parameters,
             JobArgument("xsd", .text, "For `xml`: the path of a schema that it must fit before any row is read.")
                 .written(as: .path),
@@ -71,14 +73,16 @@ extension TransformJob: BuiltInJob {
     private static let targetMembers =
         [
             JobArgument("file", .text, "The path of a file or object. Without it, the result has a string.")
-                .written(as: .path),
+                .written(as: .path).excluding("connection", "table", "url"),
             Overwrite.argument,
             SheetPlan.argument,
             JobArgument("xsd", .text, "For `xml`: the path of a schema that it must fit, or else it is not written.")
                 .written(as: .path),
             JobArgument("connection", .connection, "A database, with `table`, or an HTTP server."),
-            JobArgument("table", .text, "The table to load, like `booking` or `sales.booking`."),
-            JobArgument("key", .list(.text), "With `table`: a row with the same values in these columns is updated."),
+            JobArgument("table", .text, "The table to load, like `booking` or `sales.booking`.")
+                .needing("connection").excluding("url"),
+            JobArgument("key", .list(.text), "With `table`: a row with the same values in these columns is updated.")
+                .needing("table"),
             JobArgument(
                 "onSeveral",
                 .words(["reject", "first", "last"]),
@@ -95,7 +99,7 @@ extension TransformJob: BuiltInJob {
                 "replace",
                 .list(.text),
                 "With `table`: the columns that name a row's parent. The source's rows replace that parent's."
-            ),
+            ).needing("table"),
             JobArgument(
                 "maxDeletePercent",
                 .integer(0...100),

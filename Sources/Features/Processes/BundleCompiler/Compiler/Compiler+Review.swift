@@ -53,7 +53,8 @@ extension Compiler {
     mutating func review(_ job: JobDeclaration, _ node: YAMLNode, into variable: String?) {
         if let variable { self.names.types[variable] = Self.resultType }
         var computed: [[String]] = []
-        let value = Self.json(node, at: [], unknown: &computed)
+        // A scalar in place of the arguments is a text, whatever it looks like.
+        let value = node.scalar.map(JSONValue.string) ?? Self.json(node, at: [], unknown: &computed)
         let shorthand = node.items == nil ? job.shorthand.text : job.shorthand.list
         guard let arguments = value.objectValue ?? shorthand.flatMap({ JSONValue(members: [$0: value]).objectValue })
         else { return }
@@ -153,7 +154,7 @@ extension Compiler {
             else { return }
         }
         let message = "\(excerpt(text)) is a fixed text, because it does not start with '='."
-        let advice = "Write \(excerpt("=" + text)), or put the text in quotes."
+        let advice = "Write \(excerpt("=" + text)), or \(excerpt("=" + Formula(text: text).source)) for the text."
         self.note(FEELFinding(.missingEquals, message, advice: advice, suggestion: "="), at: node)
     }
 }

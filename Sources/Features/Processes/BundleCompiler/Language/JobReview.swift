@@ -22,8 +22,10 @@ package struct JobReview {
     /// The names that expressions on rows read, and that must be columns because `variables` lacks them.
     private(set) var columns: [(path: [String], name: String)] = []
     private let subject: String
+    private var notation = ArgumentNotation.bundle
 
-    package init(_ job: JobDeclaration, arguments: JSONObject) {
+    package init(_ job: JobDeclaration, arguments: JSONObject, in notation: ArgumentNotation = .bundle) {
+        self.notation = notation
         self.subject = "The job '\(job.name)'"
         var scope = Self.rowScope(of: arguments)
         // With paths, a row has only the fields of the schema.
@@ -68,20 +70,52 @@ package struct JobReview {
                 self.findings.append((path + [member.key], FEELFinding(.unknownArgument, message, advice: advice)))
                 continue
             }
+            self.check(argument, amongOthersIn: object, at: path)
+            // What differs between the actions is known only with the action.
+            guard possible.count(where: { $0.name == member.key }) == 1,
+                !argument.internalWords.contains(member.value.stringValue ?? "")
+            else { continue }
             // A schema's checks see the rows that it is for. Those of these arguments see others, or none.
             let isEnd = ["from", "to", "paging", "group"].contains(member.key)
             let scope = member.key == "schema" ? Self.rowScope(of: object) : isEnd ? NameScope() : row
-            self.check(member.value, as: argument.type, at: path + [member.key], scope)
+            self.check(member.value, as: argument.narrowestType, at: path + [member.key], scope)
+        }
+    }
+
+    /// An expression may give null, which is the same as leaving its argument out.
+    private mutating func check(_ argument: JobArgument, amongOthersIn object: JSONObject, at path: [String]) {
+        func isGiven(_ key: String) -> Bool {
+            guard let value = object[key], !value.isNull else { return false }
+            return value.stringValue == nil || Self.text(value) != nil
+        }
+        func name(_ key: String) -> String { excerpt((path + [key]).joined(separator: ".")) }
+        guard isGiven(argument.name) else { return }
+        let (own, subject) = (path + [argument.name], "The argument \(name(argument.name))")
+        let namesSomething =
+            switch argument.type {
+            case .connection, .sql: true
+            default: !argument.companions.isEmpty
+            }
+        if namesSomething, object[argument.name] == .string("") {
+            self.findings.append((own, FEELFinding(.missingArgument, "\(subject) is empty.", advice: "Fill it in.")))
+        }
+        for other in argument.companions where object[other]?.isNull ?? true {
+            let message = "\(subject) needs \(name(other)), and the job fails without it."
+            self.findings.append((own, FEELFinding(.missingArgument, message, advice: "Add the argument.")))
+        }
+        if let other = argument.rivals.first(where: isGiven) {
+            let message = "\(subject) cannot be given together with \(name(other))."
+            self.findings.append((own, FEELFinding(.unknownArgument, message, advice: "Remove one of them.")))
         }
     }
 
     private mutating func check(_ value: JSONValue, as type: JobArgument.ValueType, at path: [String], _ row: NameScope)
     {
+        if let finding = self.notation.mismatch(of: value, named: path.joined(separator: "."), as: type) {
+            if self.findings.count < PlacedFinding.limit { self.findings.append((path, finding)) }
+            return
+        }
         switch type {
-        case .expression where value.stringValue == nil && !value.isNull:
-            let message = "\(excerpt(path.joined(separator: "."))) must be an expression in a text, or the job fails."
-            let advice = value.objectValue == nil ? "Put it in quotes." : #"Put it in quotes, like "{id: number}"."#
-            self.findings.append((path, FEELFinding(.typeMismatch, message, advice: advice)))
         case .expression:
             guard let source = Self.text(value) else { return }
             self.expressions.append(path)
@@ -96,7 +130,9 @@ package struct JobReview {
             self.findings += own.map { (path, $0) }
             guard row.ignoresSpelling, row.others != nil else { return }
             self.columns += report.names.filter { row.types[$0] == nil }.map { (path, $0) }
-        case .list(let inner):
+        case .list(var inner):
+            // The runner reads a number in a list of texts as a text.
+            if case .text = inner { inner = .scalar }
             for (index, item) in (value.arrayValue ?? []).enumerated() {
                 self.check(item, as: inner, at: path + ["\(index + 1)"], row)
             }
