@@ -95,6 +95,12 @@ static const void *const files[] = {
     "assets/css/settings.css", (const unsigned char[]){
 #embed "../../Features/Settings/Console/assets/css/settings.css"
     , 0},
+    "assets/css/step-form.css", (const unsigned char[]){
+#embed "../../Features/Authoring/Console/assets/css/step-form.css"
+    , 0},
+    "assets/css/steps.css", (const unsigned char[]){
+#embed "../../Features/Authoring/Console/assets/css/steps.css"
+    , 0},
     "assets/css/tables.css", (const unsigned char[]){
 #embed "Site/assets/css/tables.css"
     , 0},
@@ -422,6 +428,9 @@ static const void *const files[] = {
     "assets/menu/types.mjs", (const unsigned char[]){
 #embed "../../Features/DataTypes/Console/assets/menu/types.mjs"
     , 0},
+    "assets/modeler/arguments.mjs", (const unsigned char[]){
+#embed "../../Features/Authoring/Console/assets/modeler/arguments.mjs"
+    , 0},
     "assets/modeler/arranging.mjs", (const unsigned char[]){
 #embed "../../Features/Authoring/Console/assets/modeler/arranging.mjs"
     , 0},
@@ -445,6 +454,9 @@ static const void *const files[] = {
     , 0},
     "assets/modeler/geometry.mjs", (const unsigned char[]){
 #embed "../../Features/Authoring/Console/assets/modeler/geometry.mjs"
+    , 0},
+    "assets/modeler/job-form.mjs", (const unsigned char[]){
+#embed "../../Features/Authoring/Console/assets/modeler/job-form.mjs"
     , 0},
     "assets/modeler/kinds.mjs", (const unsigned char[]){
 #embed "../../Features/Authoring/Console/assets/modeler/kinds.mjs"
@@ -779,6 +791,12 @@ static const void *const files[] = {
     "assets/progress.mjs", (const unsigned char[]){
 #embed "../../Features/ClusterAdmin/Console/assets/progress.mjs"
     , 0},
+    "assets/reference/bundles.md", (const unsigned char[]){
+#embed "../../../docs/reference/bundles.md"
+    , 0},
+    "assets/reference/jobs.md", (const unsigned char[]){
+#embed "../../../docs/reference/jobs.md"
+    , 0},
     "assets/render.mjs", (const unsigned char[]){
 #embed "Site/assets/render.mjs"
     , 0},
@@ -800,11 +818,59 @@ static const void *const files[] = {
     "assets/runbook.mjs", (const unsigned char[]){
 #embed "../../Features/Alarms/Console/assets/runbook.mjs"
     , 0},
+    "assets/steps/declarations.mjs", (const unsigned char[]){
+#embed "../../Features/Authoring/Console/assets/steps/declarations.mjs"
+    , 0},
+    "assets/steps/editing.mjs", (const unsigned char[]){
+#embed "../../Features/Authoring/Console/assets/steps/editing.mjs"
+    , 0},
+    "assets/steps/form.mjs", (const unsigned char[]){
+#embed "../../Features/Authoring/Console/assets/steps/form.mjs"
+    , 0},
+    "assets/steps/gallery.mjs", (const unsigned char[]){
+#embed "../../Features/Authoring/Console/assets/steps/gallery.mjs"
+    , 0},
+    "assets/steps/inputs.mjs", (const unsigned char[]){
+#embed "../../Features/Authoring/Console/assets/steps/inputs.mjs"
+    , 0},
+    "assets/steps/outline.mjs", (const unsigned char[]){
+#embed "../../Features/Authoring/Console/assets/steps/outline.mjs"
+    , 0},
+    "assets/steps/panels.mjs", (const unsigned char[]){
+#embed "../../Features/Authoring/Console/assets/steps/panels.mjs"
+    , 0},
+    "assets/steps/purposes.mjs", (const unsigned char[]){
+#embed "../../Features/Authoring/Console/assets/steps/purposes.mjs"
+    , 0},
+    "assets/steps/reference.mjs", (const unsigned char[]){
+#embed "../../Features/Authoring/Console/assets/steps/reference.mjs"
+    , 0},
+    "assets/steps/search.mjs", (const unsigned char[]){
+#embed "../../Features/Authoring/Console/assets/steps/search.mjs"
+    , 0},
+    "assets/steps/view.mjs", (const unsigned char[]){
+#embed "../../Features/Authoring/Console/assets/steps/view.mjs"
+    , 0},
     "assets/subscriptions.mjs", (const unsigned char[]){
 #embed "../../Features/Subscriptions/Console/assets/subscriptions.mjs"
     , 0},
     "assets/syncs.mjs", (const unsigned char[]){
 #embed "../../Features/Bundles/Console/assets/syncs.mjs"
+    , 0},
+    "assets/templates/approval.mjs", (const unsigned char[]){
+#embed "../../Features/Authoring/Console/assets/templates/approval.mjs"
+    , 0},
+    "assets/templates/export-query.mjs", (const unsigned char[]){
+#embed "../../Features/Authoring/Console/assets/templates/export-query.mjs"
+    , 0},
+    "assets/templates/import-file.mjs", (const unsigned char[]){
+#embed "../../Features/Authoring/Console/assets/templates/import-file.mjs"
+    , 0},
+    "assets/templates/mail-report.mjs", (const unsigned char[]){
+#embed "../../Features/Authoring/Console/assets/templates/mail-report.mjs"
+    , 0},
+    "assets/templates/sync-databases.mjs", (const unsigned char[]){
+#embed "../../Features/Authoring/Console/assets/templates/sync-databases.mjs"
     , 0},
     "assets/tenant-choice.mjs", (const unsigned char[]){
 #embed "Site/assets/tenant-choice.mjs"
@@ -881,6 +947,9 @@ static const void *const files[] = {
     "assets/texts/plugins.mjs", (const unsigned char[]){
 #embed "../../Features/Plugins/Console/assets/texts/plugins.mjs"
     , 0},
+    "assets/texts/purposes.mjs", (const unsigned char[]){
+#embed "../../Features/Authoring/Console/assets/texts/purposes.mjs"
+    , 0},
     "assets/texts/rehearsal.mjs", (const unsigned char[]){
 #embed "../../Features/Authoring/Console/assets/texts/rehearsal.mjs"
     , 0},
@@ -914,6 +983,9 @@ static const void *const files[] = {
     "assets/texts/states.mjs", (const unsigned char[]){
 #embed "Site/assets/texts/states.mjs"
     , 0},
+    "assets/texts/steps.mjs", (const unsigned char[]){
+#embed "../../Features/Authoring/Console/assets/texts/steps.mjs"
+    , 0},
     "assets/texts/story.mjs", (const unsigned char[]){
 #embed "../../Features/Insight/Console/assets/texts/story.mjs"
     , 0},
@@ -934,6 +1006,15 @@ static const void *const files[] = {
     , 0},
     "assets/variable-filter.mjs", (const unsigned char[]){
 #embed "Site/assets/variable-filter.mjs"
+    , 0},
+    "assets/yaml/edit.mjs", (const unsigned char[]){
+#embed "../../Features/Authoring/Console/assets/yaml/edit.mjs"
+    , 0},
+    "assets/yaml/parse.mjs", (const unsigned char[]){
+#embed "../../Features/Authoring/Console/assets/yaml/parse.mjs"
+    , 0},
+    "assets/yaml/write.mjs", (const unsigned char[]){
+#embed "../../Features/Authoring/Console/assets/yaml/write.mjs"
     , 0},
     "index.html", (const unsigned char[]){
 #embed "Site/index.html"

@@ -221,6 +221,7 @@ class TourTests(BrowserTest):
         expect(page.locator(".page")).to_contain_text("unknown format 'cvs'")
         self.picture(page, "tour-run", full_page=True)
         page.get_by_role("link", name="Edit the bundle").click()
+        press(page, "YAML")
         source = page.get_by_label("Source of the bundle")
         expect(source).to_be_focused()
         source.fill(source.input_value().replace("cvs", "csv"))

@@ -5,19 +5,18 @@ import { readFileSync } from 'node:fs';
 import http from 'node:http';
 import { gzipSync } from 'node:zlib';
 
-import { assemble } from '../site/site.mjs';
+import { assemble, manualPages } from '../site/site.mjs';
 
 const [port, serverPort] = process.argv.slice(2).map(Number);
 const types = { css: 'text/css', html: 'text/html', md: 'text/plain', mjs: 'text/javascript', svg: 'image/svg+xml' };
 const agent = new http.Agent({ keepAlive: true });
 const packed = new Map();
-const runbook = readFileSync(new URL('../../../../docs/runbook.md', import.meta.url), 'utf8');
 let site = assemble();
 
 function content(path) {
     // Reloading the page shows changes.
     if (path === 'index.html') site = assemble();
-    const text = path === 'assets/runbook.md' ? runbook : site.get(path);
+    const text = manualPages.has(path) ? readFileSync(manualPages.get(path), 'utf8') : site.get(path);
     if (text && packed.get(path)?.text !== text) packed.set(path, { text, bytes: gzipSync(text) });
     return text && packed.get(path).bytes;
 }

@@ -14,6 +14,7 @@ const { paste } = await load('modeler/clipboard.mjs');
 const { remove } = await load('modeler/removing.mjs');
 const { newModel, referred, Refusal } = await load('modeler/document.mjs');
 const { centreOf, contains, overlaps } = await load('modeler/geometry.mjs');
+const { argumentAt, argumentRows, setArgument } = await load('modeler/arguments.mjs');
 const { propertiesOf, setProperty } = await load('modeler/properties.mjs');
 const { ModelSession } = await load('modeler/session.mjs');
 const { parseTree } = await load('modeler/tree.mjs');
@@ -217,19 +218,29 @@ test('a flow is reconnected, a label is moved, and shapes are aligned', () => {
 });
 
 test('the arguments of a job are mappings, and leave with it', () => {
-    const argument = (name, type, actions = []) => ({ name, type, values: [], actions });
-    const own = [argument('action', 'string'), argument('limit', 'integer', ['list'])];
-    const jobs = [{ type: 'thalweg:file', arguments: own }];
+    const jobs = [{ type: 'thalweg:file', arguments: [] }];
     const { session, run, tag } = drawing();
     const task = run(addTo, 'serviceTask', 'StartEvent_1');
     const shown = () => new Map(propertiesOf(session.document, task, jobs).map(one => [one.name, one.value]));
     run(setProperty, task, 'work', 'thalweg:file', jobs);
-    assert.ok(!shown().has('with.limit'));
-    for (const [name, value] of [['with.action', 'list'], ['with.limit', '5'], ['result', 'found']]) {
-        run(setProperty, task, name, value, jobs);
-    }
+    const set = (path, value) => run(document => setArgument(document, document.tags.get(task), path, value));
+    set(['action'], 'list');
+    set(['limit'], 5);
+    run(setProperty, task, 'result', 'found', jobs);
     assert.match(session.source, /target="with.action" source="list"[^]*target="with.limit" source="=5"/);
-    assert.deepEqual(['with.limit', 'inputs', 'outputs'].map(name => shown().get(name)), ['5', [], []]);
+    assert.deepEqual(['inputs', 'outputs'].map(name => shown().get(name)), [[], []]);
+    const values = { index: 0, values: ['with.to', '={table: "a, b", key: [id, "n"], "a b": f(1, 2)}'] };
+    run(setProperty, task, 'inputs', values, jobs);
+    assert.deepEqual(argumentAt(tag(task), ['to']), { table: 'a, b', key: ['=id', 'n'], 'a b': '=f(1, 2)' });
+    // What is half typed stays in its field.
+    for (const typed of ['=g("', '=5', 'x"']) {
+        set(['to', 'key', 1], typed);
+        assert.equal(argumentAt(tag(task), ['to', 'key', 1]), typed);
+    }
+    assert.equal(argumentRows(tag(task))[2].row.get('source'), '={table: "a, b", key: [id, "x\\""], "a b": f(1, 2)}');
+    run(setProperty, task, 'inputs', { index: 0, values: ['with.from.file', 'a.csv'] }, jobs);
+    set(['from', 'trim'], true);
+    assert.match(session.source, /"with.from.file" source="a.csv"[^]*"with.from.trim" source="=true"/);
     run(setProperty, task, 'work', 'service', jobs);
     assert.doesNotMatch(String(tag(task)), /with\.|taskDefinition/);
     assert.ok(shown().has('selection-rule') && !shown().has('job-type'));

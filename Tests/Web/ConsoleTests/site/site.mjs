@@ -21,6 +21,14 @@ export const folders = [
     .map(folder => join(sources, folder))
     .filter(existsSync);
 
+/** The pages of the manual that the console shows, by their path in the site. */
+export const manualPages = new Map(
+    ['runbook.md', 'reference/bundles.md', 'reference/jobs.md'].map(name => [
+        `assets/${name}`,
+        join(sources, '../docs', name),
+    ]),
+);
+
 export const pathsIn = folder =>
     readdirSync(folder, { recursive: true }).filter(path => /^(index\.html|assets\/.*\.\w+)$/.test(path));
 

@@ -68,7 +68,7 @@ function accept({ start, text }) {
 function suggest(area, draft, isFEEL) {
     const known = { functions: functions ?? [], own: area.value, isFEEL };
     const linked = [...(formKeys.get(draft)?.values() ?? [])].flat();
-    const names = [...namesIn(draft.format.name, draft.session, known), ...linked];
+    const names = [...(draft.isBundle ? [] : namesIn(draft.format.name, draft.session, known)), ...linked];
     const items = suggestionsAt(area.value, area.selectionStart, { ...known, names });
     close();
     if (items.length === 0) return;

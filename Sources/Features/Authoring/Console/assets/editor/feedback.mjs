@@ -3,6 +3,7 @@
 import { lineChanges } from '../difference.mjs';
 import { h, remembering } from '../element.mjs';
 import { button, nothing } from '../parts.mjs';
+import { stepsOf } from '../steps/outline.mjs';
 import { t } from '../text.mjs';
 import { linkWarning } from './links.mjs';
 import { notesOf } from './notes.mjs';
@@ -18,10 +19,19 @@ const keepFieldInSight = report => () => {
     field?.scrollIntoView({ block: 'nearest' });
 };
 
+/** The connections that a bundle's jobs name. Its compiled model has them inside expressions. */
+const connectionsIn = ({ isBundle, text }) =>
+    (isBundle ? stepsOf(text) : [])
+        .filter(({ action }) => action && action !== 'set')
+        .flatMap(({ action, value: { [action]: own } }) => [own, own?.from, own?.to].map(one => one?.connection))
+        .filter(id => typeof id === 'string' && !id.includes('${{'))
+        .map(id => ({ kind: 'connection', id }));
+
 /** @param {(finding: object) => void} show goes to the place of a finding */
 export function findings(draft, show) {
     const { findings: all = [], warnings: told = [] } = draft.report ?? {};
-    const warnings = new Set([...told, ...draft.links.flatMap(link => linkWarning(draft.console.data, link) ?? [])]);
+    const links = [...draft.links, ...connectionsIn(draft)];
+    const warnings = new Set([...told, ...links.flatMap(link => linkWarning(draft.console.data, link) ?? [])]);
     const place = finding => (draft.isBundle || !finding.elementId ? t('editor.line', finding) : finding.elementId);
     const item = finding =>
         h(
@@ -36,7 +46,7 @@ export function findings(draft, show) {
         // A bundle's warnings need their line.
         return note.elementId && !draft.isBundle ? item(note) : h('li', null, sign, h('span', null, text));
     };
-    const state = !draft.report ? 'ended' : all.length > 0 ? 'bad' : told.length > 0 ? 'warning' : 'done';
+    const state = !draft.report ? 'ended' : all.length > 0 ? 'bad' : warnings.size > 0 ? 'warning' : 'done';
     const summary = {
         ended: 'editor.checking',
         bad: 'editor.problems',

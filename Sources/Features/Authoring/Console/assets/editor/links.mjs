@@ -5,7 +5,6 @@ import { allOf, Problem } from '../api.mjs';
 import { allProcesses } from '../bundles.mjs';
 import { parseXML } from '../diagram/xml.mjs';
 import { isJSON } from '../json.mjs';
-import { declarationsOf } from '../declared.mjs';
 import { may } from '../rights.mjs';
 import { t } from '../text.mjs';
 import { decodedFile, deployedFiles, fileKey, isBundle, sourceOf } from './files.mjs';
@@ -83,20 +82,7 @@ export async function companionsOf(reader, draft) {
     return [...files.values()];
 }
 
-/** A plug-in's job in the terms of the built-in ones. */
-function pluginJob(type, { description, arguments: schema }) {
-    const argument = ({ name, type: own, description: about, isRequired, values = [] }) => ({
-        name,
-        type: { names: 'array', date: 'string', datetime: 'string' }[own] ?? own ?? 'string',
-        description: about,
-        isRequired,
-        values: values.map(json => (json.startsWith('"') ? JSON.parse(json) : `=${json}`)),
-        actions: [],
-    });
-    const connection = { name: 'connection', type: 'connection', values: [], actions: [] };
-    const own = declarationsOf(schema).map(argument);
-    return { type, description, arguments: [...own.filter(one => one.name !== connection.name), connection] };
-}
+const pluginJob = (type, { description, arguments: schema = {} }) => ({ type, description, schema });
 
 /** The names of each kind that exist in a tenant, or nothing where the reader may not see them all; and the `jobs`. */
 export async function loadCatalogue(reader, console, tenantId) {

@@ -6,6 +6,7 @@ import { filterBar, textFilter } from '../lists.mjs';
 import { card, heading, moment, table } from '../parts.mjs';
 import { chooseByName } from '../resources.mjs';
 import { linkTo } from '../route.mjs';
+import { gallery } from '../steps/gallery.mjs';
 import { shownTenant } from '../tenants.mjs';
 import { t } from '../text.mjs';
 import { decodedFile } from './files.mjs';
@@ -76,6 +77,8 @@ export function startView(console) {
     const filter = (items.length > 0 || isFiltered) && filterBar(textFilter(console, 'name', t('column.name')));
     return [
         heading({ title: t('page.editor') }),
+        gallery(),
+        h('h2', { class: 'gallery-title', key: 'blank' }, t('steps.blank')),
         h(
             'div',
             { class: 'editor-tiles', key: 'tiles' },

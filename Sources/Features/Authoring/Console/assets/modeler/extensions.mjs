@@ -1,6 +1,7 @@
 // The properties of what Thalweg adds to BPMN: built-in jobs, service nodes, regions and typed data objects.
 // properties.mjs explains the rows.
 
+import { argumentRows } from './arguments.mjs';
 import { childOf, childrenOf, referred } from './document.mjs';
 import { prune } from './kinds.mjs';
 import { attribute, content, extensions, flag, pairs, setting } from './settings.mjs';
@@ -16,7 +17,7 @@ export const isServiceNode = (_, tag) => Boolean(nodeOf(tag)) && !childOf(tag, e
 // MARK: Jobs
 
 /** The built-in or plug-in job of a task, whichever label its type names. */
-const jobOf = (tag, jobs) => jobs.find(job => job.type === jobType.get(tag).split('@')[0]);
+export const jobOf = (tag, jobs) => jobs.find(job => job.type === jobType.get(tag).split('@')[0]);
 
 /** One attribute of the mapping whose other attribute is fixed. */
 function mapping(name, [fixed, fixedValue], own) {
@@ -32,47 +33,15 @@ function mapping(name, [fixed, fixedValue], own) {
         },
     };
 }
-const argumentNamed = name => mapping('input', ['target', `with.${name}`], 'source');
 
-/** An argument that only other actions take is shown as long as it is set. */
-function argumentsOf(tag, job) {
-    const action = argumentNamed('action').get(tag);
-    const fits = ({ actions }) => actions.length === 0 || actions.includes(action) || action.startsWith('=');
-    const all = [...job.arguments.filter(fits), ...job.arguments.filter(({ name }) => argumentNamed(name).get(tag))];
-    return all.filter(({ name }, index) => all.findIndex(other => other.name === name) === index);
-}
+/** The row for the result of a task's job. Its arguments have a form of their own. */
+export const jobRows = (tag, jobs) =>
+    jobOf(tag, jobs) ? [['result', () => true, mapping('output', ['source', '=result'], 'target')]] : [];
 
-/** A source without `=` is a text, so every other type is written as an expression. */
-function argumentRow({ name, type, description, isRequired, values }) {
-    const { get, set } = argumentNamed(name);
-    const options = [...(type === 'boolean' ? ['=true', '=false'] : []), ...values];
-    const isExpression = options.length === 0 && ['integer', 'number', 'array', 'object'].includes(type);
-    const property = {
-        label: isRequired ? `${name} *` : name,
-        hint: [description?.replaceAll('`', ''), isExpression && '(FEEL)'].filter(Boolean).join(' '),
-        control: ['code', 'array', 'object'].includes(type) ? 'code' : undefined,
-        isFEEL: isExpression,
-        group: 'argument',
-        link: type === 'connection' ? type : undefined,
-        options: options.length > 0 ? () => ['', ...options] : undefined,
-        get: tag => (isExpression ? get(tag).replace(/^=/, '') : get(tag)),
-        set: (tag, text, document) => set(tag, isExpression && text ? text.replace(/^=?/, '=') : text, document),
-    };
-    return [`with.${name}`, () => true, property];
-}
-
-/** The rows for the arguments and the result of a task's job. */
-export function jobRows(tag, jobs) {
-    const job = jobOf(tag, jobs);
-    const result = ['result', () => true, mapping('output', ['source', '=result'], 'target')];
-    return job ? [...argumentsOf(tag, job).map(argumentRow), result] : [];
-}
-
-/** Whether a mapping is not one that `jobRows` has. */
+/** Whether a mapping is neither that result nor in that form. */
 export function isOtherMapping(row, tag, jobs) {
-    const job = jobOf(tag, jobs);
-    if (row.name === 'output') return !job || row.get('source') !== '=result';
-    return !job?.arguments.some(({ name }) => row.get('target') === `with.${name}`);
+    if (!jobOf(tag, jobs)) return true;
+    return row.name === 'output' ? row.get('source') !== '=result' : !argumentRows(tag).some(one => one.row === row);
 }
 
 const workOf = (tag, _, jobs) => (isServiceNode(undefined, tag) ? 'service' : (jobOf(tag, jobs)?.type ?? 'worker'));

@@ -11,6 +11,7 @@ import { t } from '../text.mjs';
 import { align, alignments, isResizable, reroute, resize } from './arranging.mjs';
 import { canReconnect, connect, connectionBetween, reconnect } from './building.mjs';
 import { referred } from './document.mjs';
+import { findButton, jobForm } from './job-form.mjs';
 import { propertiesOf, setProperty } from './properties.mjs';
 import { remove } from './removing.mjs';
 
@@ -35,13 +36,15 @@ function controls(modeler, id) {
             modeler.edit(document => setProperty(document, id, name, next, jobs), isTyping && `${id} ${name}`);
         const isOwn = kind === 'process' && modeler.draft.ids.includes(value);
         const warning = kind && !isOwn && linkWarning(data, { kind, id: value });
-        return h(
+        const view = h(
             'div',
             { key: name },
             control({ ...property, suggestions: kind && knownNames(data, kind) }, set, context),
             warning && h('p', { class: 'panel-warning' }, warning),
             kind && linkButton(modeler, id, property, Boolean(warning)),
+            name === 'work' && findButton(modeler, id),
         );
+        return [view, name === 'job-type' && jobForm(modeler, id)];
     });
 }
 

@@ -16,6 +16,8 @@ import { formEditorView } from '../form-editor/view.mjs';
 import { modelerView } from '../modeler/view.mjs';
 import { heading, nothing } from '../parts.mjs';
 import { linkTo } from '../route.mjs';
+import { templateOf } from '../steps/gallery.mjs';
+import { loadReference } from '../steps/reference.mjs';
 import { hasSeveralTenants, shownTenant } from '../tenants.mjs';
 import { t } from '../text.mjs';
 
@@ -45,6 +47,8 @@ async function linkedOrigin(reader, { kind, id, tenantId, version }) {
 async function originOf(reader, key) {
     const format = key.startsWith('new-') && formatNamed(key.slice('new-'.length));
     if (format) return blank(format);
+    const template = templateOf(key);
+    if (template) return { fileName: `${template.name}.bundle.yaml`, text: template.text() };
     if (fileOfKey(key)) return linkedOrigin(reader, fileOfKey(key));
     const definition = /^\d{1,19}$/.test(key) && (await reader.find(`/v2/process-definitions/${key}`));
     if (!definition) return undefined;
@@ -64,12 +68,14 @@ async function load(reader, console) {
         if (!origin && !shelved.draft) return {};
         local.draft = new Draft(console, route.key, origin ?? {}, shelved);
         local.draft.session?.select([local.draft.format.kind === 'process' ? route.query.step : origin?.id]);
+        local.chosen ??= templateOf(route.key)?.opens;
     }
     const { draft } = local;
     if (draft.isBundle) local.schema ??= await reader.get('/thalweg/v1/bundles/schema.json');
     if (draft.format.kind === 'process' && !(now - local.catalogue?.at < catalogueTime)) {
         local.catalogue = { ...(await loadCatalogue(reader, console, draft.tenantId)), at: now };
     }
+    if (draft.format.kind === 'process') await loadReference();
     // A check that has failed is repeated.
     if (draft.problem) draft.check();
     const { id, tenantId, format } = draft;

@@ -1,0 +1,29 @@
+// The template "Ask for an approval".
+
+const text = `name: purchase-approval
+title: Purchase request
+inputs:
+  item: {type: string, description: What is to be bought.}
+  amount: {type: number, description: What it costs.}
+steps:
+  - id: review
+    title: Approve the purchase
+    approval:
+      roles: [admin]
+      instructions: Please check whether the budget allows this.
+    with:
+      item: =item
+      amount: =amount
+  # After a rejection, no later step runs.
+  - id: filed
+    title: File the approved request
+    object:
+      action: put
+      collection: purchases
+      name: \${{ uuid() }}.json
+      value:
+        item: =item
+        amount: =amount
+`;
+
+export default { name: 'approval', text: () => text };
