@@ -11,7 +11,8 @@ struct SimulateCommand: ParsableCommand {
         discussion: "The exit code is 1 if a seed failed. docs/internals/testing.md explains how to read a failure."
     )
 
-    private static let scenarios: [any Scenario] = Scenarios.all + [NodeScenario(), GroupsScenario()]
+    private static let ofWholeNodes: [any Scenario] = [NodeScenario(), GroupsScenario()]
+    private static let scenarios = Scenarios.all + Self.ofWholeNodes
 
     @Option(help: "Scenario to run.")
     var scenario = NodeScenario().name
@@ -70,6 +71,7 @@ struct SimulateCommand: ParsableCommand {
             guard let defect = Defect(rawValue: name) else {
                 throw ValidationError("The defect '\(name)' is unknown. See --list.")
             }
+            try self.checkIsPlanted(defect)
             options.defects.insert(defect)
         }
         options.disabledFaults = Set(self.without.map(FaultKind.init(rawValue:)))
@@ -78,6 +80,18 @@ struct SimulateCommand: ParsableCommand {
         options.groups = self.groups
         options.addedGroups = self.addedGroups
         return options
+    }
+
+    /// A run that ignores a defect would pass, and so seem to show that the invariants miss it.
+    private func checkIsPlanted(_ defect: Defect) throws {
+        let able = Defect.ofCore.contains(defect) ? Scenarios.all : Self.ofWholeNodes
+        let names = able.filter { !self.prove || $0.defects.contains(defect) }.map(\.name)
+        guard names.contains(self.scenario) else {
+            throw ValidationError(
+                "The defect '\(defect.rawValue)' has no effect in the scenario '\(self.scenario)'. "
+                    + "Use --scenario \(names.joined(separator: " or "))."
+            )
+        }
     }
 
     func run() throws {
