@@ -52,7 +52,7 @@ enum JobPlacementRoutes {
             "Pass a job on to the runners at an address",
             needs: RunnerRoutes.holder,
             audit: .job.folded,
-            takes: ["jobLeaseToken address": .name, "notes?": .text],
+            takes: JobForwardingRequest.shape,
             note: "For runners. It uses no retry",
             handler: forward
         ),
@@ -136,18 +136,11 @@ enum JobPlacementRoutes {
 
     @Sendable
     private static func forward(_ call: Call) async throws -> Response {
-        let body = try call.object()
-        let address = try body.requiredString("address")
-        let notes = try body.string("notes")
-        guard address.utf8.count <= 64, notes?.utf8.count ?? 0 <= textBytes else {
+        let body = try call.message(JobForwardingRequest.self)
+        guard body.address.utf8.count <= 64, body.notes?.utf8.count ?? 0 <= textBytes else {
             throw Problem.invalid("'address' must have at most 64 bytes, and 'notes' at most \(textBytes)")
         }
-        let command = ForwardJob(
-            try call.key("jobKey"),
-            lease: try body.requiredString("jobLeaseToken"),
-            to: address,
-            notes: notes
-        )
+        let command = ForwardJob(try call.key("jobKey"), lease: body.leaseToken, to: body.address, notes: body.notes)
         return try await call.perform(Command(command))
     }
 }

@@ -16,24 +16,21 @@ enum LockRoute {
 
     @Sendable
     static func handle(_ call: Call) async throws -> Response {
-        let body = try call.object()
-        let claim = try await call.claim(in: body, kind: "lock")
+        let object = try call.object()
+        let claim = try await call.claim(in: object, kind: "lock")
+        let body = try JobLockRequest(request: object)
         var lock = LockRecord.blank
-        (lock.name, lock.holder) = (try body.requiredString("name"), try body.string("holder") ?? "")
+        (lock.name, lock.holder) = (body.name, body.holder)
         (lock.tenantID, lock.instanceKey) = (claim.tenantID, claim.processInstanceKey)
         let holderBytes = lock.holder.hasPrefix(LockRecord.branchPrefix) ? branchBytes : nameBytes
         guard lock.name.utf8.count <= nameBytes, lock.holder.utf8.count <= holderBytes else {
             throw Problem.invalid("'name' and 'holder' must have at most \(nameBytes) bytes")
         }
         var token: Key?
-        if try body.word("action", of: ["acquire", "release"]) == "release" {
+        if body.isRelease {
             _ = try await call.submitAsNode(ReleaseLocks(lock.released(among: try await holders(of: lock, call))))
         } else {
-            let command = AcquireLock(
-                lock,
-                permits: try body.integer("permits", in: 1...AcquireLock.permitLimit) ?? 1,
-                timeToLive: try body.integer("timeToLive", in: 1...Int64.max) ?? lifetime
-            )
+            let command = AcquireLock(lock, permits: body.permits, timeToLive: body.timeToLive ?? lifetime)
             token = try await acquire(command, call)
             if token == nil, try await freeAbandoned(lock, call) { token = try await acquire(command, call) }
         }

@@ -44,10 +44,7 @@ enum RunnerRoutes {
             "Take or release a lock for a job",
             needs: holder,
             audit: .job.folded,
-            takes: [
-                "jobLeaseToken name": .name, "action?": .words(["acquire", "release"]), "holder?": .text,
-                "permits?": .integer(in: 1...Int64(AcquireLock.permitLimit)), "timeToLive?": .integer(from: 1),
-            ],
+            takes: JobLockRequest.shape,
             gives: JobLockAnswer.shape,
             note: "`token` is null while another holds the lock",
             handler: LockRoute.handle

@@ -16,7 +16,7 @@ enum WholeLogRoutes {
             "Add compressed text to the whole log of a job",
             needs: RunnerRoutes.holder,
             audit: .job.folded,
-            takes: ["jobLeaseToken frames": .name, "offset length": .integer(in: positions)],
+            takes: WholeLogRequest.shape,
             note: "`frames` is Zstandard in Base64; `offset` and `length` count their text. An earlier lease will do",
             handler: append
         ),
@@ -51,7 +51,7 @@ enum WholeLogRoutes {
         ),
     ]
 
-    private static let positions: ClosedRange<Int64> = 0...(1 << 52)
+    private static let positions = WholeLogRequest.positions
     /// With one more frame, it still passes through a node of the fleet.
     private static let textBytes = 24 << 20
 
@@ -66,19 +66,19 @@ enum WholeLogRoutes {
 
     @Sendable
     private static func append(_ call: Call) async throws -> Response {
-        let body = try call.object()
-        let claim = try await call.claim(in: body, mayBeOver: true)
+        let object = try call.object()
+        let claim = try await call.claim(in: object, mayBeOver: true)
+        let body = try WholeLogRequest(request: object)
         var place = JobLogPart()
         (place.jobKey, place.attempt) = (try call.key("jobKey").rawValue, Int64(claim.attempt))
         (place.instanceKey, place.rootInstanceKey) = (claim.processInstanceKey.rawValue, claim.rootInstanceKey.rawValue)
         (place.processID, place.elementID, place.tenantID) = (claim.processID, claim.elementID, claim.tenantID)
-        place.offset = try body.requiredInteger("offset", in: positions)
-        let length = try body.requiredInteger("length", in: positions)
-        guard let frames = Base64.decode(padded: try body.requiredString("frames")) else {
+        place.offset = body.offset
+        guard let frames = Base64.decode(padded: body.frames) else {
             throw Problem.invalid("'frames' is not valid Base64")
         }
         do {
-            try await gateway(call).append(frames, at: place, length: length)
+            try await gateway(call).append(frames, at: place, length: body.length)
         } catch let refusal as JobLogRefusal {
             throw Problem(status: 409, title: "INVALID_STATE", detail: refusal.reason)
         }

@@ -1,5 +1,6 @@
 import Alarms
 import HTTPAPI
+import Runners
 
 struct JobCheckpointRequest: APIMessage {
     var leaseToken = ""
@@ -45,6 +46,41 @@ struct JobAlarmAnswer: APIMessage {
     }
 }
 
+struct JobForwardingRequest: APIMessage {
+    var leaseToken = ""
+    var address = ""
+    var notes: String?
+
+    mutating func fields(_ visitor: inout MessageVisitor) {
+        visitor.field("address", &self.address, .name)
+        visitor.optional("notes", &self.notes, .text)
+        visitor.field("jobLeaseToken", &self.leaseToken, .name)
+        visitor.describe("address", "notes", after: "jobLeaseToken")
+    }
+}
+
+struct JobLockRequest: APIMessage {
+    var leaseToken = ""
+    var name = ""
+    var holder = ""
+    var action = "acquire"
+    var permits: Int32 = 1
+    var timeToLive: Int64?
+
+    var isRelease: Bool { self.action == "release" }
+
+    mutating func fields(_ visitor: inout MessageVisitor) {
+        visitor.field("jobLeaseToken", &self.leaseToken, .name)
+        visitor.field("name", &self.name, .name)
+        visitor.defaulted("holder", &self.holder, .text)
+        visitor.defaulted("action", &self.action, .words(["acquire", "release"]))
+        visitor.describe("holder", after: "action")
+        if self.isRelease { return }
+        visitor.defaulted("permits", &self.permits, .integer(in: 1...AcquireLock.permitLimit))
+        visitor.optional("timeToLive", &self.timeToLive, .integer(from: 1))
+    }
+}
+
 struct JobLockAnswer: APIMessage {
     var token: Int64?
     var jobAge: Int64 = 0
@@ -72,6 +108,23 @@ struct ListedWorkFile: APIMessage {
     mutating func fields(_ visitor: inout MessageVisitor) {
         visitor.field("name", &self.name, .text)
         visitor.field("size", &self.size, .integer)
+    }
+}
+
+struct WholeLogRequest: APIMessage {
+    static let positions: ClosedRange<Int64> = 0...(1 << 52)
+
+    var leaseToken = ""
+    var offset: Int64 = 0
+    var length: Int64 = 0
+    var frames = ""
+
+    mutating func fields(_ visitor: inout MessageVisitor) {
+        visitor.field("jobLeaseToken", &self.leaseToken, .name)
+        visitor.field("offset", &self.offset, .integer(in: Self.positions))
+        visitor.field("length", &self.length, .integer(in: Self.positions))
+        visitor.field("frames", &self.frames, .name)
+        visitor.describe("frames", after: "jobLeaseToken")
     }
 }
 
