@@ -123,8 +123,5 @@ struct NoticeText {
 
     private static let timeStyle = Date.ISO8601FormatStyle(includingFractionalSeconds: true)
 
-    private static func text(_ time: GroupTime) -> String {
-        // Half a millisecond more, because the format rounds down.
-        Date(timeIntervalSince1970: (Double(time.rawValue) + 0.5) / 1_000).formatted(timeStyle)
-    }
+    private static func text(_ time: GroupTime) -> String { DateTime.text(time.rawValue) }
 }
