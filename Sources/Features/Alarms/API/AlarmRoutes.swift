@@ -4,6 +4,7 @@ import Gateway
 package import HTTPAPI
 import JSON
 import StateMachine
+import System
 
 /// Alarms, their history and silences. They are read from the local node, which needs no quorum.
 enum AlarmRoutes {
@@ -123,8 +124,8 @@ enum AlarmRoutes {
         return .events { write in
             var last: Listing?
             var quiet = 0
-            while !Task.isCancelled {
-                guard await call.isStillAdmitted() else { return }
+            await waitUntil(pause: streamInterval) {
+                guard await call.isStillAdmitted() else { return true }
                 let listing = Listing(health.board, withCleared: false)
                 quiet = listing == last ? quiet + 1 : 0
                 last = listing
@@ -135,7 +136,7 @@ enum AlarmRoutes {
                 } else if quiet.isMultiple(of: quietLooks) {
                     write(":\n\n")
                 }
-                try? await Task.sleep(for: streamInterval)
+                return false
             }
         }
     }

@@ -58,12 +58,11 @@ struct NodeHealth: HealthGateway {
         guard outcome == .done else { return outcome }
         // Waits until this node shows the change. Changes are idempotent, so one that has arrived has no further
         // effect.
-        for _ in 0..<200 {
+        await waitUntil(pause: .milliseconds(10), deadline: .now + .seconds(2)) {
             let board = board
             var registry = board.registry
             try? registry.apply(change, at: board.now)
-            if registry == board.registry { break }
-            try? await Task.sleep(for: .milliseconds(10))
+            return registry == board.registry
         }
         return outcome
     }

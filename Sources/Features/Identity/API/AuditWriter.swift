@@ -63,8 +63,8 @@ final class AuditWriter: Sendable {
     /// Waits briefly until the queued entries are written. Unwritten ones stay queued.
     func settle() async {
         let wanted = self.state.withLock { $0.added }
-        for _ in 0..<200 where self.state.withLock({ $0.written < wanted }) {
-            try? await Task.sleep(for: .milliseconds(10))
+        await waitUntil(pause: .milliseconds(10), deadline: .now + .seconds(2)) {
+            self.state.withLock { $0.written >= wanted }
         }
     }
 

@@ -6,6 +6,7 @@ import RaftCore
 import Records
 import ReplicaCore
 import Synchronization
+import System
 
 /// This node's copy of the identities, and the lease under which it uses them (`docs/internals/security.md`). A lease
 /// is renewed only while requests come, so a server without login does none of this.
@@ -101,10 +102,8 @@ final class NodeIdentities: IdentityGateway {
         guard await runner.requests.passReadBarrier(.current, timeout: .seconds(1)) else { return false }
         let wanted = runner.vitals.lastReadIndex.withLock { $0 }
         // They are published between batches.
-        for _ in 0..<200 {
-            if committed.withLock({ $0.index >= wanted }) { return true }
-            try? await Task.sleep(for: .milliseconds(5))
+        return await waitUntil(pause: .milliseconds(5), deadline: .now + .seconds(1)) {
+            committed.withLock { $0.index >= wanted }
         }
-        return false
     }
 }

@@ -41,11 +41,12 @@ final class BucketSweeper: Sendable {
     // MARK: Until the task is cancelled
 
     func watch() async {
-        await every(.seconds(1), sleepsFirst: true) {
+        var rest = Duration.zero
+        await every(rest + .seconds(1), sleepsFirst: true) {
             var trouble: String?
             do { try await store.check() } catch { trouble = "Node \(base.node) cannot use the object store. \(error)" }
             report(trouble, .critical, from: "node-\(base.node)")
-            try? await Task.sleep(for: .seconds(min(base.configuration.scanInterval, trouble == nil ? 60 : 5)))
+            rest = .seconds(min(base.configuration.scanInterval, trouble == nil ? 60 : 5))
         }
     }
 

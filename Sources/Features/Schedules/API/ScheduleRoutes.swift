@@ -9,6 +9,7 @@ import Runners
 import RunnersFeature
 import Schedules
 import StateMachine
+import System
 
 /// Schedules, their calendars and their runs. Definitions pass through as they are: the group reads and checks them.
 enum ScheduleRoutes {
@@ -308,9 +309,8 @@ enum ScheduleRoutes {
         let command = DeleteSchedule(target, discardsUnread: try call.flag("discardUnread", default: false))
         let response = try await call.perform(Command(command))
         // An event trigger first makes sure that it has read everything. That is soon done if nothing waits.
-        for _ in 0..<40 {
-            guard await stored(target, call)?.integer("queuedRuns", of: .schedule) == 0 else { break }
-            try? await Task.sleep(for: .milliseconds(50))
+        await waitUntil(pause: .milliseconds(50), deadline: .now + .seconds(2)) {
+            await stored(target, call)?.integer("queuedRuns", of: .schedule) != 0
         }
         return response
     }

@@ -4,6 +4,7 @@ import ReplicaCore
 import SettingsModel
 import StateMachine
 import Synchronization
+import System
 
 extension StoredSettings {
     init(_ row: SettingsRecord) throws { self = row.version == 0 ? Self() : try Self(json: Array(row.document.utf8)) }
@@ -26,11 +27,9 @@ final class CommittedSettings: Sendable {
         guard await runner.requests.passReadBarrier(.current, timeout: .seconds(1)) else { return false }
         let wanted = runner.vitals.lastReadIndex.withLock { $0 }
         // They are published between batches.
-        for _ in 0..<200 {
-            if seen.withLock({ $0.index >= wanted }) { return true }
-            try? await Task.sleep(for: .milliseconds(5))
+        return await waitUntil(pause: .milliseconds(5), deadline: .now + .seconds(1)) {
+            seen.withLock { $0.index >= wanted }
         }
-        return false
     }
 
     final class Observer: StateObserver {
