@@ -19,7 +19,7 @@ from xml.sax.saxutils import escape
 from database_jobs import Job
 from databases import SQLite
 from file_jobs import FileCase
-from harness import LONG, PROJECT, SEED, free_port
+from harness import LONG, PROJECT, SEED, free_port, wait_for
 from mail_servers import PASSWORD, SMTPServer
 
 EXAMPLES = PROJECT / "docs/examples"
@@ -83,7 +83,7 @@ def camt_balance(code, amount):
     return tag("Bal", nested("Tp/CdOrPrtry/Cd", code), tag("Amt", abs(amount), Ccy="EUR"), side)
 
 
-def camt(accounts, version, chance, opening=Decimal("-100.00"), error=0, codes=None):
+def camt(accounts, version, chance, opening=Decimal("-100.00"), error=0, codes=None, number=None):
     """`error` is added to each closing balance."""
 
     def balances(entries):
@@ -96,13 +96,15 @@ def camt(accounts, version, chance, opening=Decimal("-100.00"), error=0, codes=N
         tag(
             "Stmt",
             tag("Id", iban[-4:]),
+            tag("ElctrncSeqNb", number) if number else "",
             nested("Acct/Id/IBAN", iban),
             balances(entries),
             *(camt_entry(entry, version, chance) + "\n" for entry in entries),
         )
         for iban, entries in accounts.items()
     ]
-    message = tag("BkToCstmrStmt", nested("GrpHdr/MsgId", "1"), *statements)
+    header = tag("GrpHdr", tag("MsgId", "1"), tag("CreDtTm", f"2027-01-{number or 4:02}T06:00:00"))
+    message = tag("BkToCstmrStmt", header, *statements)
     return tag("Document", message, xmlns=f"urn:iso:std:iso:20022:tech:xsd:camt.053.001.{version}")
 
 
@@ -191,7 +193,7 @@ class Joins(FileCase):
 
     def run_example(self, name, **variables):
         text = (EXAMPLES / name / f"{name}.bundle.yaml").read_text()
-        self.assertLess(text.count("\n"), 80 if name == "bank-statement" else 60)
+        self.assertLess(text.count("\n"), 100 if name == "bank-statement" else 60)
         return self.thalweg.run_bundle(text, **variables)["outputs"]
 
     def test_a_bank_statement_is_matched(self):
@@ -244,6 +246,15 @@ class Joins(FileCase):
         page = camt({"DE02": []}, "08", chance, codes=("ITBD", "ITBD"))
         self.run_example("bank-statement", file=self.put("statement.xml", page), recipient="idle@example.com")
         self.assertEqual([smtp.message(mail)["Subject"] for mail in smtp.mails("idle")], ["Bank statement: 0 credits"])
+
+        for number, is_missing in ((7, False), (8, False), (8, False), (10, True)):
+            file = self.put("statement.xml", camt({"DE02": []}, "08", chance, number=number))
+            run = self.thalweg.run_bundle(
+                (EXAMPLES / "bank-statement/bank-statement.bundle.yaml").read_text(), file=file, recipient="gap@example.com"
+            )
+            jobs = self.thalweg.api.search("/v2/jobs", processInstanceKey=run["processInstanceKey"], type="thalweg:alarm")
+            self.assertEqual(bool(jobs), is_missing)
+        wait_for("the alarm", lambda: '"previous":8,"number":10' in self.thalweg.cli("alarms", "--json").stdout.replace("\\", ""))
 
     def test_a_bank_statement_must_lead_to_its_closing_balance(self):
         chance, text = random.Random(SEED), (EXAMPLES / "bank-statement/bank-statement.bundle.yaml").read_text()

@@ -76,3 +76,21 @@ steps:
       text: >
         =string join(for t in totals.rows return t.outcome + ": " + string(t.payments) + ", "
           + format number(t.amount, "#,##0.00", "en-GB") + " " + t.currency, "\n")
+  - id: numbered
+    transform:
+      from: {file: =file, format: xml, element: Stmt}
+      schema:
+        account: {path: Acct/Id/IBAN, required: true}
+        created: {path: [CreDtTm, ../GrpHdr/CreDtTm], required: true}
+        number: {path: ElctrncSeqNb, type: integer, default: null}
+      where: number != null
+      to: {connection: erp, table: statement, key: [account, created, number]}
+  - id: gaps                                  # the numbers may begin again with 1, and pages share one
+    sql:
+      connection: erp
+      query: >
+        select account, previous, number from (select account, number,
+          lag(number) over (partition by account order by created, number) as previous from statement) as pairs
+        where number not in (1, previous, previous + 1) and previous is not null order by account, number
+  - if: count(gaps.rows) > 0
+    alarm: {name: bank-statement-missing, summary: "Ask the bank for the statements between: ${{ to json(gaps.rows) }}"}

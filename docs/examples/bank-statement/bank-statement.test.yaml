@@ -10,6 +10,8 @@ jobs:
       rows:
         - {outcome: no open invoice, currency: EUR, payments: 1, amount: 20}
         - {outcome: paid, currency: EUR, payments: 2, amount: 3031.5}
+  numbered: {result: {read: 1, written: 1, skipped: 0}}
+  gaps: {result: {rows: []}}
   thalweg:sql: {result: {count: 0}}
   thalweg:mail: {}
 expect:

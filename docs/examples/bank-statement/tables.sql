@@ -4,3 +4,4 @@ create table payment (
     file text, line integer, account text not null, payer text, purpose text, amount numeric(12,2) not null,
     currency text not null, invoice text references invoice, outcome text not null, primary key (file, line)
 );
+create table statement (account text, created text, number integer, primary key (account, created, number));
