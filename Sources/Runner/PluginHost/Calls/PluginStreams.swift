@@ -41,7 +41,10 @@ final class PluginStreams: @unchecked Sendable {
         case ("read", .bytes(let file, let offset)):
             let piece = try file.piece(at: offset, limit: Self.batch.bytes, context.attempt)
             streams[number] = .bytes(file, offset: offset + piece.count)
-            return JSONValue(members: ["data": .base64(piece)])
+            // This spares a small file one of its requests.
+            let isLast = offset + piece.count == file.size
+            if isLast { try file.checkUnchanged() }
+            return JSONValue(members: ["data": .base64(piece), "isLast": .bool(isLast)])
         case ("write", .newRows(let target, _)):
             guard let values = try given.list("rows") else { throw given.mismatch("rows", expected: "a list") }
             let row = Row()

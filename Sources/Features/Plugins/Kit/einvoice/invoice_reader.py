@@ -19,6 +19,7 @@ _DATE = re.compile(r"([0-9]{8})|([0-9]{4}-[0-9]{2}-[0-9]{2})(Z|[-+][0-9]{2}:[0-9
 CASH_DISCOUNT = re.compile(
     r"#SKONTO#TAGE=([0-9]{1,4})#PROZENT=([0-9]{1,3}\.[0-9]{2})(?:#BASISBETRAG=(-?[0-9]{1,18}\.[0-9]{2}))?#"
 )
+_PLAIN_PATH = re.compile(r"\w+:\w+(/\w+:\w+)*(/@\w+)?")
 _Reader = Callable[[Any], Json]
 
 
@@ -36,9 +37,31 @@ def converted(text: str, kind: str) -> Json:
     return text
 
 
-def _field_reader(name: str, field: shape.Field, is_cii: bool) -> _Reader:
-    path = re.sub(r"(?<![\w:@'])(?=[A-Z])", "ram:", field.cii) if is_cii else field.ubl
-    find = etree.XPath(path, namespaces=shape.CII_NAMESPACES if is_cii else shape.UBL_NAMESPACES, regexp=False)
+class _Step:
+    """The plain paths of some fields as a tree. One walk along it costs much less than an XPath for each of them."""
+
+    def __init__(self) -> None:
+        self.children: dict[str, _Step] = {}
+        # The fields that end here, each with its attribute if it is one.
+        self.ends: list[tuple[str, str]] = []
+
+    def add(self, name: str, path: str, namespaces: dict[str, str]) -> None:
+        elements, _, attribute = path.partition("/@")
+        step = self
+        for prefix, local in (each.split(":") for each in elements.split("/")):
+            step = step.children.setdefault(f"{{{namespaces[prefix]}}}{local}", _Step())
+        step.ends.append((name, attribute))
+
+    def collect(self, parent: Any, found: dict[str, list[Any]]) -> None:
+        for node in parent:
+            if step := self.children.get(node.tag):
+                for name, attribute in step.ends:
+                    found.setdefault(name, []).append(node.get(attribute, "") if attribute else node)
+                if step.children:
+                    step.collect(node, found)
+
+
+def _field_reader(name: str, field: shape.Field, is_cii: bool) -> Callable[[Any, list[Any]], Json]:
     kind = field.type
     members = None if isinstance(kind, str) else _reader(kind, is_cii)
 
@@ -54,8 +77,10 @@ def _field_reader(name: str, field: shape.Field, is_cii: bool) -> _Reader:
         except ValueError as error:
             raise bad_content(f"Line {node.sourceline}: {name}: {error}") from None
 
-    def read(parent: Any) -> Json:
-        values = [each for node in find(parent) if (each := value(node)) is not None]
+    def read(parent: Any, nodes: list[Any]) -> Json:
+        if len(nodes) == 1 and not field.is_list:
+            return value(nodes[0])
+        values = [each for node in nodes if (each := value(node)) is not None]
         if field.is_list or not values:
             return values if field.is_list else None
         if kind == "lines":
@@ -68,8 +93,25 @@ def _field_reader(name: str, field: shape.Field, is_cii: bool) -> _Reader:
 
 
 def _reader(fields: shape.Shape, is_cii: bool) -> _Reader:
-    readers = [(name, _field_reader(name, field, is_cii)) for name, field in fields.items()]
-    return lambda node: {name: read(node) for name, read in readers}
+    namespaces = shape.CII_NAMESPACES if is_cii else shape.UBL_NAMESPACES
+    plain, searches = _Step(), {}
+    for name, field in fields.items():
+        path = re.sub(r"(?<![\w:@'])(?=[A-Z])", "ram:", field.cii) if is_cii else field.ubl
+        if _PLAIN_PATH.fullmatch(path):
+            plain.add(name, path, namespaces)
+        else:
+            searches[name] = etree.XPath(path, namespaces=namespaces, regexp=False, smart_strings=False)
+    readers = [(name, _field_reader(name, field, is_cii), field.is_list) for name, field in fields.items()]
+
+    def read(node: Any) -> Row:
+        found = {name: nodes for name, search in searches.items() if (nodes := search(node))}
+        plain.collect(node, found)
+        return {
+            name: reader(node, found[name]) if name in found else [] if is_list else None
+            for name, reader, is_list in readers
+        }
+
+    return read
 
 
 _read_cii, _read_ubl = _reader(shape.INVOICE, True), _reader(shape.INVOICE, False)

@@ -228,8 +228,10 @@ class Job(Call):
 
     def _read(self, member: str, **source: Json) -> Iterator[Json]:
         stream = self.request("open", **source)["stream"]
-        while chunk := self.request("read", stream=stream).get(member):
+        while chunk := (answer := self.request("read", stream=stream)).get(member):
             yield chunk
+            if answer.get("isLast"):
+                break
         self.request("close", stream=stream)
 
 
