@@ -62,17 +62,20 @@ package final class WebClient: JobResource {
     package func shutDown() async { await client.shutDown() }
 
     /// Sends one request. The attempt's time-out ends it, by cancelling the task.
+    ///
+    /// - Parameter isRead: whether it changes nothing, whatever its method.
     package func send(
         _ method: String,
         _ url: URL,
         _ headers: HeaderList,
         content: OutboundRequest.Body?,
+        isRead: Bool = false,
         _ attempt: Attempt
     ) async throws -> OutboundResponse {
         try hosts.check(url)
         try attempt.check()
         let isLogin = url == URL(string: attempt.connection?.settings["tokenUrl"] ?? "")
-        let hasEffect = !RequestMethod(rawValue: method).isRetrieval && !isLogin
+        let hasEffect = !RequestMethod(rawValue: method).isRetrieval && !isLogin && !isRead
         if hasEffect { attempt.noteEffect() }
         var request = OutboundRequest(
             RequestMethod(rawValue: method),

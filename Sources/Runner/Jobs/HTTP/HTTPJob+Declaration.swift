@@ -26,6 +26,13 @@ extension HTTPJob: BuiltInJob {
             ).written(as: .path),
             JobArgument("bodyFile", .text, "Instead of `body`: a file in an allowed folder.").written(as: .path),
             JobArgument("accept", .list(.scalar), "Status codes other than 2xx that complete the job, like `[404]`."),
+            JobArgument(
+                "readOnly",
+                .boolean,
+                "Marks a `POST` that changes nothing: dry runs send it, and it is repeated like a `GET`.",
+                default: .bool(false)
+            ),
+            JobArgument("parseXml", .boolean, "Gives a body in XML as objects.", default: .bool(false)),
             JobArgument("paging", .object(pagingMembers), "Follows pages and joins their items.").checkedOnlyAtRunTime,
             JobArgument(
                 "saveTo",
@@ -78,7 +85,7 @@ extension HTTPJob: BuiltInJob {
     ]
 
     static func isHarmlessToRepeat(_ with: JobArguments) throws -> Bool {
-        try ["GET", "HEAD", "OPTIONS"].contains(method(with))
+        try isRead(with) || method(with) == "OPTIONS"
     }
 
     static func run(_ with: JobArguments, _ context: JobContext) async throws -> JSONValue {

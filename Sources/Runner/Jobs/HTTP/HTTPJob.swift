@@ -4,6 +4,7 @@ import JSON
 import JobKit
 import OutboundHTTP
 import ProcessKit
+import Rows
 
 /// `thalweg:http`.
 struct HTTPJob {
@@ -21,12 +22,13 @@ struct HTTPJob {
     private let context: JobContext
     private let start: URL
     private let method: String
+    private let isRead: Bool
     private let accepted: [String]
     private var body: RequestBody?
     private var headers: HeaderList
 
     private var attempt: Attempt { context.attempt }
-    var isRead: Bool { method == "GET" || method == "HEAD" }
+    private var isRetrieval: Bool { method == "GET" || method == "HEAD" }
 
     init(_ with: JobArguments, _ context: JobContext) async throws {
         self.with = with
@@ -34,6 +36,7 @@ struct HTTPJob {
         web = context.shared(WebClient.self)
         start = try Self.address(with, context.attempt.connection).setting(with.pairs("query"))
         method = try Self.method(with)
+        isRead = try Self.isRead(with)
         accepted = try with.texts("accept") ?? []
         headers = try Self.headers(with)
         let bodies = RequestBody.arguments.filter { with[$0] != nil }
@@ -59,6 +62,15 @@ struct HTTPJob {
             throw JobFailure.invalid("\(quoted(method)) is not an HTTP method. Use one like GET or POST")
         }
         return method
+    }
+
+    /// Whether the request changes nothing, by its method or by its author's word.
+    static func isRead(_ with: JobArguments) throws -> Bool {
+        let (method, isMarked) = (try method(with), try with.flag("readOnly"))
+        guard !isMarked || !["PUT", "PATCH", "DELETE"].contains(method) else {
+            throw JobFailure.invalid("A \(method) request is no read. Remove 'readOnly'")
+        }
+        return isMarked || method == "GET" || method == "HEAD"
     }
 
     private static func headers(_ with: JobArguments) throws -> HeaderList {
@@ -167,11 +179,8 @@ struct HTTPJob {
             try await save(first, from: url, in: draft)
         } else {
             let bytes = try await text(of: first, from: url, limit: JobLimits.resultBytes)
-            let isJSON = first.headers.first(name: "Content-Type")?.lowercased().contains("json") ?? false
-            result.set(
-                "body",
-                (isJSON ? try? JSONParser.parse(bytes) : nil) ?? (bytes.isEmpty ? .null : .decoded(bytes))
-            )
+            try checkIsNoFault(first, bytes)
+            result.set("body", try content(bytes, of: first))
         }
         if let draft {
             let (place, size) = try await onOwnThread { try draft.commit(.replace) }
@@ -179,6 +188,28 @@ struct HTTPJob {
             result.set("bytes", .count(size))
         }
         return .object(result)
+    }
+
+    private func content(_ bytes: [UInt8], of response: OutboundResponse) throws -> JSONValue {
+        guard !bytes.isEmpty else { return .null }
+        if try with.flag("parseXml") {
+            do { return try XMLValue.read(bytes) } catch let failure as JobFailure {
+                // An accepted error may come with a page for people.
+                if response.status < 300 {
+                    throw JobFailure.badAnswer("The response cannot be parsed. \(failure.text)")
+                }
+            }
+        }
+        let isJSON = response.headers.first(name: "Content-Type")?.lowercased().contains("json") ?? false
+        return (isJSON ? try? JSONParser.parse(bytes) : nil) ?? .decoded(bytes)
+    }
+
+    /// Some services send a fault with the status 200.
+    func checkIsNoFault(_ response: OutboundResponse, _ bytes: [UInt8]) throws {
+        guard !accepted.contains(String(response.status)) || with["paging"] != nil && response.status < 300,
+            let fault = SOAPFault.failure(status: response.status, bytes, masked: attempt.secrets.masked)
+        else { return }
+        throw fault
     }
 
     /// A cache can respond with the part of a file that it happens to have.
@@ -219,6 +250,11 @@ struct HTTPJob {
             let bytes = exchange(&waiting, with: [])
             try await onOwnThread { try draft.write(bytes) }
         }
+        if waiting.count == size, XMLValue.isLikely(waiting) {
+            let label = EncodingLabel.value(of: "charset", in: response.headers.first(name: "Content-Type") ?? "")
+            let encoding = (label ?? EncodingLabel.ofXML(waiting)).flatMap(EncodingLabel.asInBrowsers)
+            try checkIsNoFault(response, (try? TextDecoder.decode(waiting, declared: encoding)) ?? waiting)
+        }
         try await onOwnThread { [waiting] in try draft.write(waiting) }
     }
 
@@ -232,6 +268,10 @@ struct HTTPJob {
         var parts = changes
         for name in ["body", "form"] {
             guard let new = changes[name] else { continue }
+            if let xml = with[name]?.stringValue?.utf8, XMLValue.isLikely(Array(xml)), let elements = new.objectValue {
+                parts.set(name, .decoded(try XMLRequest.setting(elements, in: Array(xml))))
+                continue
+            }
             guard with[name]?.kindName == new.kindName else {
                 throw JobFailure.invalid(
                     "'paging.nextRequest' gives \(new.kindName) as '\(name)'. Give the step such a '\(name)' too"
@@ -258,7 +298,8 @@ struct HTTPJob {
                 try await Task.sleep(for: wait)
                 continue
             }
-            let body = (try? await text(of: response, from: url, limit: 64 << 10)) ?? []
+            let body = (try? await text(of: response, from: url, limit: SOAPFault.largestBytes)) ?? []
+            if let fault = SOAPFault.failure(status: status, body, masked: attempt.secrets.masked) { throw fault }
             let said = attempt.secrets.masked(String(decoding: body, as: UTF8.self)).prefix(500)
             let message = "\(method) \(url.shown) was answered with \(status)" + (said.isEmpty ? "" : ": \(said)")
             throw response.failure("HTTP_\(status)", message)
@@ -280,12 +321,19 @@ struct HTTPJob {
             {
                 fields.set(name: name, value: value)
             }
-            let response = try await web.send(method, url, fields, content: body?.content(attempt), attempt)
+            let response = try await web.send(
+                method,
+                url,
+                fields,
+                content: body?.content(attempt),
+                isRead: isRead,
+                attempt
+            )
             let status = response.status
             if page == 1 || status >= 300 { attempt.note("\(method) \(url.shown): \(status)") }
             if status == 401, isHome, attempt.connection?.settings["auth"] == "oauth2", !isRenewed {
                 isRenewed = true
-            } else if [301, 302, 303, 307, 308].contains(status), followsRedirects ?? isRead,
+            } else if [301, 302, 303, 307, 308].contains(status), followsRedirects ?? isRetrieval,
                 redirects < Self.redirectLimit || followsRedirects == true,
                 let next = response.headers.first(name: "Location").flatMap({ URL(string: $0, relativeTo: url) })
             {
@@ -299,7 +347,7 @@ struct HTTPJob {
                 guard redirects <= Self.redirectLimit else {
                     throw JobFailure.invalid("There are more than \(Self.redirectLimit) redirects. Use the final URL")
                 }
-                guard !isRead else { continue }
+                guard !isRetrieval else { continue }
                 // As in browsers.
                 if status == 303 || status < 303 && method == "POST" {
                     (method, body) = ("GET", nil)
@@ -326,17 +374,22 @@ extension HTTPJob: JobRules {
             guard start.origin != nil, start.user == nil else {
                 throw JobFailure.invalid("'with.url' must be like https://api.example.com/orders, without a login")
             }
-            let isRead = ["GET", "HEAD"].contains(try method(with))
-            _ = try with.object("paging").map { try Paging($0, from: start, isRead: isRead) }
+            _ = try with.object("paging").map { try Paging($0, from: start, isRead: isRead(with)) }
         }
-        _ = try method(with)
+        _ = try isRead(with)
+        if try with.flag("parseXml"), with["saveTo"] != nil, with["paging"] == nil {
+            throw JobFailure.invalid("'saveTo' keeps the bytes, so it does not go with 'parseXml'. Remove one of them")
+        }
         _ = try headers(with)
     }
 
     static func failure(insteadOf result: JSONValue, _ with: JobArguments) throws -> JobFailure? {
-        guard let status = result.objectValue?["status"]?.int64Value.map({ Int($0) }), !(200..<300).contains(status),
+        guard let status = result.objectValue?["status"]?.int64Value.map({ Int($0) }),
             try with.texts("accept")?.contains(String(status)) != true
         else { return nil }
+        let body = result.objectValue?["body"]?.stringValue ?? ""
+        if let fault = SOAPFault.failure(status: status, Array(body.utf8)) { return fault }
+        guard !(200..<300).contains(status) else { return nil }
         let isFinal = JobFailure.isFinal(httpStatus: status)
         return JobFailure("HTTP_\(status)", "The request was answered with \(status)", isFinal: isFinal)
     }

@@ -1,6 +1,7 @@
 import Basics
 import JSON
 import JobKit
+import Rows
 
 /// One response of a paged list.
 struct Page {
@@ -10,6 +11,7 @@ struct Page {
     let headers: HeaderList
     let items: [JSONValue]
     let hasList: Bool
+    let isXML: Bool
     /// How deep the members that describe the list may lie.
     private let depth: Int
 
@@ -18,20 +20,31 @@ struct Page {
     ///   - isPathKnown: whether an earlier page had a list there.
     init(_ number: Int, _ bytes: [UInt8], headers: HeaderList, items path: String, isPathKnown: Bool) throws {
         let problem = "Page \(number) is not JSON with a list at \(quoted(path))"
-        guard let body = try? JSONParser.parse(bytes) else { throw JobFailure.badAnswer(problem) }
-        let list = body.value(atDottedPath: path) ?? .null
+        isXML = XMLValue.isLikely(bytes)
+        let body: JSONValue
+        do { body = try isXML ? XMLValue.read(bytes) : JSONParser.parse(bytes) } catch {
+            throw JobFailure.badAnswer(problem + ((error as? JobFailure).map { ". \($0.text)" } ?? ""))
+        }
+        var list = body.value(atDottedPath: path) ?? .null
+        if isXML, path.isEmpty {
+            throw JobFailure.badAnswer("Page \(number) is XML. Set 'paging.items' to an item's path, like orders.order")
+        }
+        if isXML, list.arrayValue == nil, !list.isNull, list != .string("") { list = .array([list]) }
         self.number = number
-        self.body = body
+        self.body = isXML ? Self.withoutEmptyTexts(body) : body
         self.headers = headers
         items = list.arrayValue ?? []
         hasList = list.arrayValue != nil
         depth = max(3, path.split(separator: ".").count + 1)
         guard !hasList else { return }
+        if isXML {
+            try checkIsEmptyXML(at: path, isPathKnown: isPathKnown)
+            return
+        }
         // Many servers leave an empty list out. But the page may also be an error, or the path may be misspelt.
-        if let report = signOfError { throw JobFailure.badAnswer("\(problem). It has \(report)") }
+        if let report = Self.signOfError(in: body) { throw JobFailure.badAnswer("\(problem). It has \(report)") }
         guard list.isNull, body.objectValue != nil else { throw JobFailure.badAnswer(problem) }
-        let totals = likelyTotals.map(\.value)
-        guard !isPathKnown, totals.isEmpty || totals.contains(where: { $0 > 0 }) else { return }
+        guard !isPathKnown, mayHaveItems else { return }
         let lists = paths.filter { self[$0]?.arrayValue != nil }
         guard let other = NearestWord.all(to: path, among: lists).first ?? lists.first else { return }
         throw JobFailure.badAnswer("\(problem), but it has one at \(quoted(other)). Correct 'paging.items'")
@@ -66,6 +79,9 @@ struct Page {
             field.value.scalarText.flatMap { Int($0) }.map { (field.path, $0) }
         }
     }
+
+    /// False if its total is 0.
+    var mayHaveItems: Bool { likelyTotals.isEmpty || likelyTotals.contains { $0.value > 0 } }
 
     /// A member whose name and value suggest that more items follow.
     ///
@@ -111,13 +127,14 @@ struct Page {
     }
 
     /// A member by which servers report a failure, with its value.
-    private var signOfError: String? {
+    static func signOfError(in body: JSONValue) -> String? {
         let reports: Set = [
             "error", "errors", "errorcode", "errormessage", "fault", "exception", "message", "detail", "status", "code",
         ]
         let member = body.objectValue?.members.first { member in
             let (name, text) = (member.key.lowercased().filter(\.isLetter), member.value.scalarText?.lowercased())
             if name == "ok" || name == "success" { return text == "false" }
+            if text == "0" || text == "false" { return false }
             return reports.contains(name) && !Self.isBlank(member.value) && !["ok", "success", "200"].contains(text)
         }
         return member.map { "\(quoted($0.key)): \(Self.excerpt($0.value))" }

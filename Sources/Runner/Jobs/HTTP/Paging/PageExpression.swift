@@ -21,7 +21,9 @@ struct PageExpression {
 
     func condition(on page: Page, _ environment: FEELEnvironment) throws -> Bool {
         let result = try evaluate(page, environment)
-        guard let holds = JSONValue(feel: result.value).boolValue else {
+        let value = JSONValue(feel: result.value)
+        let flags = page.isXML ? ["true": true, "1": true, "false": false, "0": false] : [:]
+        guard let holds = value.boolValue ?? value.stringValue.flatMap({ flags[$0] }) else {
             throw mismatch(result, on: page, "instead of true or false")
         }
         return holds

@@ -82,7 +82,9 @@ struct PagedFetch {
         do {
             let fetched = try await job.fetch(request.url, page: number)
             return (try await read(fetched, number: number, isPathKnown: ledger.hasSeenList), fetched.url)
-        } catch let failure as JobFailure where ledger.isAtTotal && Self.isAbsence(failure) {
+        } catch let failure as JobFailure
+            where ledger.isAtTotal && (Self.isAbsence(failure) || failure.code == SOAPFault.code)
+        {
             return nil
         }
     }
@@ -96,6 +98,7 @@ struct PagedFetch {
 
     private func read(_ fetched: Fetched, number: Int, isPathKnown: Bool) async throws -> Page {
         let bytes = try await job.text(of: fetched.response, from: fetched.url, limit: HTTPJob.pageBytes)
+        try job.checkIsNoFault(fetched.response, bytes)
         return try Page(number, bytes, headers: fetched.response.headers, items: paging.items, isPathKnown: isPathKnown)
     }
 
