@@ -19,6 +19,8 @@ enum MachineChecks {
     private static let files = [
         ("/usr/bin/python3", "the shipped plug-ins", "python3"),
         ("/usr/bin/pdfunite", "merged PDF files", "poppler-utils"),
+        ("/usr/bin/gpg", "OpenPGP", "gpg"),
+        ("/usr/bin/gpg-agent", "private OpenPGP keys", "gpg-agent"),
         ("/usr/bin/bwrap", "the sandbox of plug-ins", "bubblewrap"),
         ("/usr/share/zoneinfo/Europe/Berlin", "time zones", "tzdata"),
         ("/etc/ssl/certs/ca-certificates.crt", "HTTPS requests", "ca-certificates"),

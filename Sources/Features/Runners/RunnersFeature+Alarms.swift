@@ -1,7 +1,7 @@
 package import Alarms
 
 extension RunnersFeature: RaisesAlarms {
-    package var alarms: [AlarmKind] { [.runnerOutdated, .homeMoved] }
+    package var alarms: [AlarmKind] { [.runnerOutdated, .homeMoved, .keyExpiry] }
 }
 
 extension AlarmKind {
@@ -12,6 +12,12 @@ extension AlarmKind {
         namesTenant: true,
         excuse: .chore,
         nextStep: "Install the new package on its machine, and restart the runner."
+    )
+    static let keyExpiry = AlarmKind(
+        "key-expiry",
+        source: "connection-?",
+        namesTenant: true,
+        nextStep: "Renew the key, or get your partner's new one, and save it with 'thalweg connections set'."
     )
     static let homeMoved = AlarmKind(
         "home-moved",

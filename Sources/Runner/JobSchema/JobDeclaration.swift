@@ -45,3 +45,8 @@ package struct JobDeclaration: Sendable {
         return arguments.filter { $0.actions.isEmpty || !$0.actions.allSatisfy(hidden.contains) }
     }
 }
+
+extension JobDeclaration {
+    /// The actions of `file` whose connection holds a password or keys, and leads to no server.
+    package static let fileActionsWithKeys = ["archive", "extract", "encrypt", "decrypt", "sign", "verify"]
+}

@@ -46,8 +46,7 @@ extension BuiltInJobs {
 
 extension HTTPJob: DryRunJob {
     static func admitToDryRun(_ with: JobArguments) throws {
-        let method = try method(with)
-        guard ["GET", "HEAD"].contains(method) else { throw DryRunSkip("it sends a \(method) request") }
+        guard try isRead(with) else { throw DryRunSkip("it sends a \(try method(with)) request") }
     }
 }
 
@@ -60,7 +59,7 @@ extension ObjectJob: DryRunJob {
 extension FileJob: DryRunJob {
     static func admitToDryRun(_ with: JobArguments) throws {
         let action = try with.word("action")
-        let anywhere = ["list", "download", "archive", "extract", "query"]
+        let anywhere = ["list", "download", "query"] + JobDeclaration.fileActionsWithKeys
         let local = ["read", "write", "copy", "move", "delete", "hash", "rows", "files"]
         guard anywhere.contains(action) || local.contains(action) && with["connection"] == nil else {
             throw DryRunSkip("it would \(action) a file")

@@ -37,6 +37,7 @@ package struct BuiltInJobs: Sendable {
         FTPSConnection.self,
         WebDAVConnection.self,
         PlainConnection.self,
+        PGPConnection.self,
         SMTPConnection.self,
         IMAPConnection.self,
         PostgresConnection.self,

@@ -8,6 +8,8 @@ steps:
   - transform: {from: {connection: small, query: "select * from sale"}, to: {file: sales.xlsx}}
   - {id: table, transform: {from: {file: sales.xlsx}, to: {file: sales.csv, encoding: windows-1252}}}
   - file: {action: archive, path: sales.csv, to: sales.zip}
+  - file: {action: encrypt, connection: keys, path: sales.zip, to: sales.zip.pgp}
+  - file: {action: decrypt, connection: keys, path: sales.zip.pgp, to: again.zip}
   - pdf: {html: "<p>Grüße</p>", saveTo: one.pdf}
   - {id: pdf, pdf: {merge: [one.pdf, one.pdf], saveTo: two.pdf}}
   - mail: {connection: office, to: jobs@example.com, subject: Every job, text: Attached., attachments: [two.pdf]}

@@ -11,6 +11,8 @@ struct ConnectionForm {
 
     private static let memberLimit = 32
     private static let valueBytes = 8 << 10
+    /// An RSA key with three subkeys has 13 KiB.
+    private static let keyBytes = 64 << 10
     /// Shorter ones cannot be masked in logs without masking much else.
     private static let shortestSecret = 4
 
@@ -24,9 +26,10 @@ struct ConnectionForm {
             throw .invalid("'type' is required. Use one of \(Self.types.joined(separator: ", "))")
         }
         self.type = type
-        self.settings = try Self.texts("settings", in: body, shortest: 0)
+        let longest = type == PGPConnection.name ? Self.keyBytes : Self.valueBytes
+        self.settings = try Self.texts("settings", in: body, bytes: 0...longest)
         var secrets = kept
-        for given in try Self.texts("secrets", in: body, shortest: Self.shortestSecret).members {
+        for given in try Self.texts("secrets", in: body, bytes: Self.shortestSecret...longest).members {
             secrets.set(given.key, given.value)
         }
         self.secrets = secrets
@@ -43,7 +46,9 @@ struct ConnectionForm {
         }
     }
 
-    private static func texts(_ name: String, in body: RequestObject, shortest: Int) throws(Problem) -> JSONObject {
+    private static func texts(_ name: String, in body: RequestObject, bytes: ClosedRange<Int>) throws(Problem)
+        -> JSONObject
+    {
         guard body.has(name) else { return JSONObject() }
         guard let object = body.json(name).flatMap({ try? JSONParser.parse($0) })?.objectValue,
             object.count <= Self.memberLimit
@@ -53,10 +58,12 @@ struct ConnectionForm {
             guard isName, (1...64).contains(member.key.utf8.count) else {
                 throw .invalid("The names in '\(name)' must have 1 to 64 letters, digits and '_'")
             }
-            guard let text = member.value.stringValue?.utf8, (shortest...Self.valueBytes).contains(text.count),
+            guard let text = member.value.stringValue?.utf8, bytes.contains(text.count),
                 !text.contains(0)
             else {
-                throw .invalid("'\(name).\(member.key)' must be a text of \(shortest) to \(Self.valueBytes) bytes")
+                throw .invalid(
+                    "'\(name).\(member.key)' must be a text of \(bytes.lowerBound) to \(bytes.upperBound) bytes"
+                )
             }
         }
         return object

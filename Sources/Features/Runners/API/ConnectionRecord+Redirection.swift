@@ -1,3 +1,4 @@
+import BuiltInJobs
 import JSON
 import Runners
 
@@ -14,6 +15,8 @@ extension ConnectionRecord {
         guard type == old.type else { return "type" }
         let isNarrower = old.processes.isEmpty || !processes.isEmpty && processes.allSatisfy(old.processes.contains)
         guard isNarrower else { return "processes" }
+        // Its secrets are never sent, and a partner's key is often renewed.
+        guard type != PGPConnection.name else { return nil }
         let before = try JSONParser.parse(old.settings).objectValue ?? JSONObject()
         let after = try JSONParser.parse(settings).objectValue ?? JSONObject()
         let harmless = ConnectionForm.types.contains(type) ? Self.harmlessSettings : []

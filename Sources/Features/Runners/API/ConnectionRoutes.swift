@@ -217,32 +217,44 @@ enum ConnectionRoutes {
         guard let found = try await call.rows(of: .connection, named: name, tenantID: tenantID).first else {
             throw Problem.notFound("No connection named '\(name)' exists. List them with 'thalweg connections'")
         }
-        func value(_ field: String) -> ViewValue { found.values[View.connection.position(field)] }
-        func text(_ field: String) -> String { if case .text(let text) = value(field) { text } else { "" } }
-        func list(_ field: String) throws -> [String] {
-            try JSONParser.parse(Array(text(field).utf8)).arrayValue?.compactMap(\.stringValue) ?? []
-        }
-        var row = ConnectionRecord.blank
-        (row.name, row.tenantID, row.type, row.sealed) = (name, tenantID, text("type"), text("sealed"))
-        (row.settings, row.processes) = (Array(text("settings").utf8), try list("processes"))
-        (row.usedBy, row.secretNames) = (try list("usedBy"), try list("secretNames"))
-        if case .integer(let key) = value("connectionKey") { row.key = Key(key) }
-        if case .integer(let time) = value("lastUsedAt") { row.lastUsedAt = GroupTime(time) }
+        let view = View.connection
+        var row = try ConnectionRecord(definedIn: found)
+        (row.usedBy, row.key) = (try found.texts("usedBy"), Key(found.integer("connectionKey", of: view) ?? 0))
+        row.lastUsedAt = found.integer("lastUsedAt", of: view).map { GroupTime($0) }
         return row
     }
 
-    /// The connection as a runner gets it.
     private static func opened(_ row: ConnectionRecord, _ call: Call) throws -> JSONValue {
-        guard
-            let secrets = row.sealed.isEmpty
-                ? Array("{}".utf8) : try call.secretBox().open(row.sealed, context: row.context)
-        else {
+        guard let opened = try row.opened(with: row.sealed.isEmpty ? nil : call.secretBox()) else {
             throw Problem.secretsKey("The connection '\(row.name)' was saved with a different secrets key")
         }
+        return opened
+    }
+}
+
+extension ConnectionRecord {
+    /// What was saved, without its key and its uses.
+    init(definedIn row: ViewRow) throws {
+        func text(_ field: String) -> String { row.text(field, of: .connection) }
+        self = .blank
+        (name, tenantID, type, sealed) = (text("name"), text("tenantId"), text("type"), text("sealed"))
+        settings = Array(text("settings").utf8)
+        (processes, secretNames) = (try row.texts("processes"), try row.texts("secretNames"))
+    }
+
+    /// The connection as a runner gets it; nil if the box does not open its secrets.
+    func opened(with box: SecretBox?) throws -> JSONValue? {
+        guard let secrets = sealed.isEmpty ? Array("{}".utf8) : box?.open(sealed, context: context) else { return nil }
         return JSONValue(members: [
-            "name": .string(row.name), "type": .string(row.type), "settings": try JSONParser.parse(row.settings),
+            "name": .string(name), "type": .string(type), "settings": try JSONParser.parse(settings),
             "secrets": try JSONParser.parse(secrets),
         ])
+    }
+}
+
+extension ViewRow {
+    fileprivate func texts(_ field: String) throws -> [String] {
+        try JSONParser.parse(Array(text(field, of: .connection).utf8)).arrayValue?.compactMap(\.stringValue) ?? []
     }
 }
 

@@ -161,7 +161,7 @@ struct ConnectionsCommand: AsyncParsableCommand, Noun {
                     secrets[name] = .string(try PasswordPrompt.secret("\(name): ", noun: "secret"))
                 }
                 for (name, file) in self.secretFile.map(Self.split) {
-                    let bytes = try FileContents.read(file, limit: 8 << 10)
+                    let bytes = try FileContents.read(file, limit: 64 << 10)
                     guard !bytes.contains(0) else {
                         throw ClientFailure.refused(
                             "'\(file)' is binary, but a secret is a text in UTF-8. If it is PKCS#12, convert it with "

@@ -15,6 +15,7 @@ struct NodeJobLogs: JobLogGateway, NodeService {
     let store: JobLogStore
     let files: RunFileKeeper
     let backlog: BacklogCounter
+    let keys: KeyExpiryWatch
 
     func register(in services: inout Services) {
         services[(any JobLogGateway).self] = self
@@ -23,12 +24,17 @@ struct NodeJobLogs: JobLogGateway, NodeService {
         services[(any JobRequesters).self] = LeaseRequesters()
     }
 
-    func connect(to services: Services) { files.connect(to: services) }
+    func connect(to services: Services) {
+        files.connect(to: services)
+        keys.connect(to: services)
+    }
 
     func run() async {
         async let counting: Void = backlog.run()
+        async let watching: Void = keys.run()
         await files.run()
         await counting
+        await watching
     }
 
     var metricsText: String { backlog.metricsText }

@@ -12,7 +12,13 @@ extension RunnersFeature {
             room: Int64(options?.jobLogMegabytes ?? JobLogOptions.defaultMegabytes) << 20,
             clock: node.clock
         )
-        return NodeJobLogs(base: node, store: store, files: RunFileKeeper(node), backlog: BacklogCounter(node))
+        return NodeJobLogs(
+            base: node,
+            store: store,
+            files: RunFileKeeper(node),
+            backlog: BacklogCounter(node),
+            keys: KeyExpiryWatch(node)
+        )
     }
 }
 

@@ -9,14 +9,14 @@ import Rows
 extension FileJob: BuiltInJob {
     static let declaration = JobDeclaration(
         "file",
-        "Reads, writes, moves, copies, deletes, lists, hashes, archives or transfers files.",
+        "Reads, writes, moves, copies, deletes, lists, hashes, archives, encrypts or transfers files.",
         needs: .folder,
         arguments: [
             JobArgument(
                 "action",
                 .words([
                     "read", "write", "copy", "move", "delete", "list", "hash", "archive", "extract", "download",
-                    "upload",
+                    "upload", "encrypt", "decrypt", "sign", "verify",
                 ]),
                 "What to do."
             ).required.alsoInternally("rows", "files", "query"),
@@ -43,7 +43,17 @@ extension FileJob: BuiltInJob {
                 "to",
                 .text,
                 "The target. An archive ends in `.zip`, `.tar`, `.tar.gz`, `.tgz` or `.gz`; `extract` takes a folder."
-            ).written(as: .path).required.only(for: "copy", "move", "archive", "extract", "download", "upload"),
+            ).written(as: .path).required.only(
+                for: "copy",
+                "move",
+                "archive",
+                "extract",
+                "download",
+                "upload",
+                "encrypt",
+                "decrypt",
+                "sign"
+            ),
             JobArgument("content", .any, "A string as is, anything else as JSON.").only(for: "write"),
             JobArgument(
                 "format",
@@ -67,7 +77,11 @@ extension FileJob: BuiltInJob {
                 "archive",
                 "extract",
                 "download",
-                "upload"
+                "upload",
+                "encrypt",
+                "decrypt",
+                "sign",
+                "verify"
             ),
             Overwrite.moveArgument.only(for: "move"),
             JobArgument(
@@ -83,7 +97,7 @@ extension FileJob: BuiltInJob {
                 default: .string("sha256")
             ).only(for: "hash").checkedOnlyAtRunTime,
             JobArgument("maxMegabytes", .integer(1...1 << 30), "The limit on the extracted size.", default: .int(1_024))
-                .only(for: "extract"),
+                .only(for: "extract", "decrypt", "verify"),
             JobArgument("recursive", .boolean, "Whether a folder is deleted with all in it.", default: .bool(false))
                 .only(for: "delete"),
             JobArgument("page", .object(pageMembers), "The page to read.").only(for: "rows", "files"),
@@ -92,7 +106,8 @@ extension FileJob: BuiltInJob {
             JobArgument("connection", .connection, "The database.").only(for: "query"),
             SQLJob.parameters.only(for: "query"),
             RowSchema.argument.only(for: "query"),
-        ] + (RowFormat.readingArguments + [RowSchema.argument, RowSchema.splitArgument]).map { $0.only(for: "rows") }
+        ] + PGPJob.arguments
+            + (RowFormat.readingArguments + [RowSchema.argument, RowSchema.splitArgument]).map { $0.only(for: "rows") }
     )
 
     private static let pageMembers = [
@@ -109,7 +124,7 @@ extension FileJob: BuiltInJob {
         switch with.objectValue?["action"]?.stringValue {
         case "download": paths(in: with, except: ["path"])
         case "upload": paths(in: with, except: ["to"])
-        case "archive", "extract": paths(in: with, except: [])
+        case let action? where JobDeclaration.fileActionsWithKeys.contains(action): paths(in: with, except: [])
         default: with.objectValue?["connection"]?.stringValue == nil ? paths(in: with, except: []) : []
         }
     }
@@ -124,7 +139,7 @@ extension FileJob: BuiltInJob {
         return try await onOwnThread {
             let action = try with.word("action")
             try checkRecursion(with)
-            let isRemote = with["connection"] != nil && !["archive", "extract"].contains(action)
+            let isRemote = with["connection"] != nil && !JobDeclaration.fileActionsWithKeys.contains(action)
             if isRemote || ["download", "upload"].contains(action) {
                 return try RemoteFileJob(with, context).run()
             }

@@ -34,6 +34,7 @@ struct FileJob {
         case "files": return try filePages()
         case "archive": return try archive()
         case "extract": return try extract()
+        case _ where PGPJob.actions.contains(action): return try PGPJob.run(self, action: action)
         default:
             let file = try source()
             let hash = try file.hash(with.word("algorithm"), attempt)

@@ -56,6 +56,7 @@ const pagesByKind = [
     [/^(settings-|retention-)/, 'settings'],
     [/^channels?-/, 'channels'],
     [/^subscription-/, 'subscriptions'],
+    [/^key-expiry$/, 'connections'],
     [/^drill-/, 'drills'],
     [/^incidents$/, 'incidents'],
     [/^jobs-/, 'jobs'],

@@ -13,9 +13,9 @@ extension Compiler {
     static func fileJobType(_ node: YAMLNode?, suffix: String) -> String {
         let usual = "\(JobDeclaration.typePrefix)file\(suffix)"
         if node?["query"] != nil { return "\(JobDeclaration.typePrefix)file-object\(suffix)" }
-        // The connection of an archive only holds its password.
-        let isRemote = node?["connection"] != nil && !["archive", "extract"].contains(node?["action"]?.scalar ?? "")
+        let isRemote = Self.isRemote(node)
         var paths = [("path", node?["path"] ?? node?["rowsOf"]), ("paths", node?["paths"]), ("to", node?["to"])]
+        paths.append(("signature", node?["signature"]))
         if isRemote {
             guard let action = node?["action"], !action.isComputed else { return usual }
             let local = ["download": "to", "upload": "path"][action.scalar ?? ""]
@@ -38,12 +38,16 @@ extension Compiler {
         return "=if \(conditions.joined(separator: " and ")) then \(types.own) else \(types.usual)"
     }
 
+    private static func isRemote(_ node: YAMLNode?) -> Bool {
+        node?["connection"] != nil && !JobDeclaration.fileActionsWithKeys.contains(node?["action"]?.scalar ?? "")
+    }
+
     /// The paths that a built-in job writes, unless they are on another server.
     private static func outputs(of job: String, _ node: YAMLNode) -> [YAMLNode] {
         var paths =
             [node["saveTo"], node["rejects"], node["to"]?["file"]] + (node["outputFiles"]?.entries ?? []).map(\.value)
         let action = node["action"]?.scalar ?? ""
-        if job == "file", node["connection"] == nil || action == "download" {
+        if job == "file", !Self.isRemote(node) || action == "download" {
             paths.append(node[action == "write" ? "path" : "to"])
         }
         return paths.compactMap { $0 }

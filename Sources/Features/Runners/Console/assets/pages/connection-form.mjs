@@ -22,9 +22,10 @@ const types = {
     webdav: 'url user !password auth=|basic|digest ca',
     smtp: `url from ehloName maxConnections ${mail} !refreshToken@oauth2 tls=|false ca`,
     imap: `url ${mail} !refreshToken@oauth2 tls=|false ca`,
+    pgp: 'publicKey !privateKey !passphrase',
     plain: '',
 };
-const inPEM = ['ca', 'clientCertificate', 'clientKey', 'privateKey'];
+const inPEM = ['ca', 'clientCertificate', 'clientKey', 'privateKey', 'publicKey'];
 
 export const searchPath = '/thalweg/v1/connections/search';
 
