@@ -17,6 +17,7 @@ HOST_KEY = "SHA256:" + "A" * 43
 CONNECTIONS = {
     "erp": ("sqlite", {"path": "/srv/erp.db"}, []),
     "partner": ("sftp", {"url": "sftp://127.0.0.1", "user": "ada", "hostKey": HOST_KEY}, ["password"]),
+    "billing": ("ssh", {"url": "ssh://127.0.0.1", "user": "ada", "hostKey": HOST_KEY}, ["password"]),
     "orders": ("imap", {"url": "imaps://127.0.0.1", "user": "ada"}, ["password"]),
     "office": ("imap", {"url": "imaps://127.0.0.1", "user": "ada"}, ["password"]),
     "kafka": ("kafka.broker", {"servers": "127.0.0.1:9093"}, []),

@@ -1,10 +1,12 @@
-"""Real SFTP, FTPS and WebDAV servers on the loopback address. Each serves its folder `home`."""
+"""Real SFTP, FTPS, WebDAV and SMB servers on the loopback address. Each serves its folder `home`."""
 
 import contextlib
 import os
 import shutil
 import signal
+import socket
 import subprocess
+import unittest
 from pathlib import Path
 
 from harness import PYTHON, TOOLS, Server, free_port, make_certificate, program
@@ -142,6 +144,63 @@ class OpenSSH(FileServer):
 
     def fingerprint(self, name):
         return subprocess.check_output(["ssh-keygen", "-lf", self.folder / f"{name}.pub"], text=True).split()[1]
+
+
+class SSHServer(OpenSSH):
+    """Runs commands."""
+
+    kind = "ssh"
+
+    def __init__(self, folder, configuration="ForceCommand none"):
+        super().__init__(folder, configuration)
+        self.settings["url"] = f"ssh://127.0.0.1:{self.port}"
+
+
+def unpacked_libraries():
+    """The environment for the programs of Samba and Kerberos."""
+    folders = [*TOOLS.glob("usr/lib/*-linux-gnu"), *TOOLS.glob("usr/lib/*/samba")]
+    return {"LD_LIBRARY_PATH": ":".join(map(str, folders)), "PATH": os.environ["PATH"], "LANG": "C.UTF-8"}
+
+
+class Samba(FileServer):
+    """Shares its folder as `drop`, and demands signing. `configuration` has further lines for all shares."""
+
+    kind = "smb"
+
+    def __init__(self, folder, configuration="server smb encrypt = required", address="127.0.0.1", port=None):
+        if os.geteuid():
+            raise unittest.SkipTest("Samba needs root")
+        super().__init__(folder)
+        self.port, self.configuration = port or self.port, folder / "smb.conf"
+        places = ("private dir", "lock directory", "state directory", "cache directory", "pid directory", "ncalrpc dir")
+        (folder / "state").mkdir(mode=0o755)
+        (folder / "users").write_text("root = partner partner@firm.example\n")
+        self.configuration.write_text(
+            f"[global]\ninterfaces = {address}/8\nbind interfaces only = yes\nsmb ports = {self.port}\n"
+            "disable netbios = yes\nserver role = standalone server\nserver signing = mandatory\nload printers = no\n"
+            f"username map = {folder}/users\nlog file = {folder}/log\n"
+            + "".join(f"{place} = {folder}/state\n" for place in places)
+            + f"{configuration}\n[drop]\npath = {self.home}\nread only = no\n"
+            f"[closed]\npath = {self.home}\ninvalid users = root\n"
+        )
+        adding = [program("pdbedit"), "-s", self.configuration, "-a", "-t", "-u", "root"]
+        twice = f"{PASSWORD}\n".encode() * 2
+        subprocess.run(adding, input=twice, env=unpacked_libraries(), check=True, capture_output=True)
+        command = [program("smbd"), "-F", "--no-process-group", "-s", self.configuration, "-l", folder]
+        Server.__init__(self, command, self.port, folder / "log", env=unpacked_libraries(), stdin=subprocess.DEVNULL)
+        self.address = address
+        self.settings = {"url": f"smb://{address}:{self.port}/drop", "user": "FIRM\\partner"}
+        self.secrets = {"password": PASSWORD}
+
+    def _is_ready(self):
+        assert self.process.poll() is None, self.log.read_text()
+        with socket.socket() as probe:
+            return probe.connect_ex((self.address, self.port)) == 0
+
+    def smbclient(self, *options):
+        """The command of Samba's own client, logged in to the share."""
+        login = ["-s", self.configuration, "-p", str(self.port), "-U", f"partner%{PASSWORD}"]
+        return [program("smbclient"), f"//{self.address}/drop", *login, *options]
 
 
 class Vsftpd(FileServer):

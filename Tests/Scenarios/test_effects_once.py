@@ -12,7 +12,8 @@ from collections import namedtuple
 from contextlib import closing
 
 from effects import Bank, Run, Runner, deploy
-from harness import LONG, PROJECT, SEED, TIMEOUT_SECONDS, start_thalweg, wait_for
+from file_servers import SSHServer
+from harness import LONG, PROJECT, SEED, TIMEOUT_SECONDS, start_thalweg, temporary_folder, wait_for
 from mail_servers import PASSWORD, SMTPServer
 from plugin_support import SDK, Plugins, package
 
@@ -42,6 +43,9 @@ class EffectsOnce(unittest.TestCase):
             self.sql(f"create table {table} (name text {'primary key' if table in ('source', 'copy') else ''})")
         thalweg.set_connection("books", "sqlite", {"path": thalweg.files / "books.db"})
         thalweg.set_connection("office", "smtp", self.smtp.settings(), {"password": PASSWORD})
+        self.ssh = SSHServer(temporary_folder(self.addCleanup) / "server")
+        self.addCleanup(self.ssh.stop)
+        thalweg.set_connection("server", "ssh", self.ssh.start().settings, self.ssh.secrets)
         jobs = {"call": {"arguments": {"x-harmless": {"properties": {"method": {"const": "GET"}}}}}}
         till = package("till", TILL, jobs=jobs, needs={"hosts": ["127.0.0.1"]}, limits={"responseSeconds": 120})
         Plugins(self.api).enable(till | {"thalweg_plugin.py": SDK})
@@ -59,8 +63,8 @@ class EffectsOnce(unittest.TestCase):
         def requests(path):
             return lambda name: len(self.bank.keys(f"/{path}/{name}"))
 
-        def lines(name):
-            return len(file.read_text().split()) if (file := self.thalweg.files / name).exists() else 0
+        def lines(folder):
+            return lambda name: len(file.read_text().split()) if (file := folder / name).exists() else 0
 
         def files(name):
             return len(list(self.thalweg.files.glob(f"{name}*.txt")))
@@ -69,7 +73,8 @@ class EffectsOnce(unittest.TestCase):
         mail = {"connection": "office", "to": "${{ name }}@example.com", "subject": "Paid", "text": "Paid."}
         write = {"action": "write", "path": "${{ name }}.txt", "content": "paid", "overwrite": "keep-both"}
         return {
-            "shell": Kind({"shell": script}, False, lines),
+            "shell": Kind({"shell": script}, False, lines(self.thalweg.files)),
+            "ssh": Kind({"ssh": script | {"connection": "server", "arguments": ["=name"]}}, False, lines(self.ssh.home)),
             "post": Kind({"http": {"url": url("post"), "method": "POST"}}, False, requests("post")),
             "get": Kind({"http": url("get")}, True),
             "send": Kind({"transform": {"from": {"rows": [{"a": 1}]}, "to": {"url": url("send")}}}, False, requests("send")),

@@ -91,7 +91,7 @@ class Case(unittest.TestCase):
 
 
 class EveryProtocol:
-    delimiters = ";type=a?"
+    odd_name = " -Müller & \"Söhne\" 'a\\b' 100%20;type=a? #*.csv"
 
     @classmethod
     def setUpClass(cls):
@@ -112,7 +112,7 @@ class EveryProtocol:
 
     def test_a_file_goes_there_and_back(self):
         for content in (random.Random(SEED).randbytes(1_300_000), b""):
-            name = f" -Müller & \"Söhne\" 'a\\b' 100%20{self.delimiters} #*.csv"
+            name = self.odd_name
             path, moved, result = f"trip/a b/{name}", f"trip/done/{name}", {"bytes": len(content)}
             self.assertEqual(self.job("upload", self.local(content), to=path), result | {"path": path})
             self.assertEqual(self.names("trip/a b"), [name])
@@ -477,7 +477,7 @@ class FTPS(EveryProtocol, UnreadableNames, Interruptions, Certificates, Case):
 class WebDAV(EveryProtocol, Interruptions, Certificates, Case):
     kind = (WsgiDAV,)
     # WsgiDAV decodes the target of a move before it parses it, and so cuts a name at these.
-    delimiters = ""
+    odd_name = EveryProtocol.odd_name.replace(";type=a?", "")
 
     @long
     def test_digest_authentication(self):
@@ -509,7 +509,7 @@ class Refusals(Case):
     def test_arguments(self):
         self.fails("^INVALID.*'with.connection' is required", "download", "a", to="b")
         thalweg.set_connection("other", "plain", {"a": "b"})
-        self.fails("^CONNECTION.*sftp, ftps or webdav", "list", ".", connection="other")
+        self.fails("^CONNECTION.*sftp, ftps, webdav or smb", "list", ".", connection="other")
         self.fails("^INVALID.*'connection' is not allowed", "read", "a", connection="other")
 
     def test_a_runner_needs_the_host_and_for_objects_no_folder(self):

@@ -14,10 +14,10 @@ enum MachineChecks {
         ("libxml2.so.2", "checks of XML against an XSD", "libxml2"),
         ("libgmime-3.0.so.0", "mailboxes", "libgmime-3.0-0"),
         ("libcurl.so.4", "FTPS and WebDAV connections", "libcurl4"),
-        ("libssh.so.4", "SFTP connections", "libssh-4"),
+        ("libssh.so.4", "SFTP and SSH connections", "libssh-4"),
     ]
     private static let files = [
-        ("/usr/bin/python3", "the shipped plug-ins", "python3"),
+        ("/usr/bin/python3", "the shipped plug-ins and SMB connections", "python3"),
         ("/usr/bin/pdfunite", "merged PDF files", "poppler-utils"),
         ("/usr/bin/gpg", "OpenPGP", "gpg"),
         ("/usr/bin/gpg-agent", "private OpenPGP keys", "gpg-agent"),
@@ -35,6 +35,11 @@ enum MachineChecks {
         let finding = "import importlib.util as u, sys; sys.exit(not u.find_spec('weasyprint'))"
         let probe = try? ChildProcess([python, "-I", "-c", finding], errors: "/dev/null")
         if probe?.waitForEnd(seconds: 60) != .exited(0) { missing.append(("WeasyPrint", "PDF jobs", "weasyprint")) }
+        // Its licence keeps it out of this process.
+        let loading = ["/usr/bin/python3", "-I", "-c", "import ctypes; ctypes.CDLL('libsmbclient.so.0')"]
+        if (try? ChildProcess(loading, errors: "/dev/null"))?.waitForEnd(seconds: 60) != .exited(0) {
+            missing.append(("libsmbclient.so.0", "SMB connections", "libsmbclient"))
+        }
         var found = missing.map { file, users, package in
             Diagnosis("libraries", "This machine lacks \(file), for \(users).", fix: "apt-get install \(package)")
         }

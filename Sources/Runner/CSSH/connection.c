@@ -1,4 +1,4 @@
-/* libssh brings Kerberos along, so only a runner with an SFTP job loads it. It runs in its non-blocking mode, so that a
+/* libssh brings Kerberos along, so only a runner with such a job loads it. It runs in its non-blocking mode, so that a
  * job can be stopped at any time. */
 #define _GNU_SOURCE
 #include "CSSH.h"
@@ -6,6 +6,7 @@
 #include <dlfcn.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <libssh/callbacks.h>
 #include <libssh/libssh.h>
 #include <netdb.h>
 #include <netinet/tcp.h>
@@ -23,7 +24,12 @@
     DO(key_type_to_char) DO(key_free) DO(pki_import_privkey_base64) DO(userauth_none) DO(userauth_list) \
     DO(userauth_publickey) DO(userauth_password) DO(userauth_kbdint) DO(userauth_kbdint_getnprompts) \
     DO(userauth_kbdint_setanswer) DO(channel_new) DO(channel_open_session) DO(channel_request_subsystem) \
-    DO(channel_poll) DO(channel_is_open) DO(channel_write) DO(channel_read_nonblocking)
+    DO(channel_poll) DO(channel_is_open) DO(channel_write) DO(channel_read_nonblocking) \
+    DO(channel_request_exec) DO(channel_request_env) DO(channel_send_eof) DO(channel_get_exit_status) \
+    DO(channel_is_eof) DO(set_channel_callbacks) DO(send_ignore)
+
+/* libssh 0.11 has a successor to ssh_channel_get_exit_status, which 0.10 lacks. */
+#pragma clang diagnostic ignored "-Wdeprecated-declarations"
 
 #define DECLARE(name) static __typeof__(&ssh_##name) s_##name;
 FUNCTIONS(DECLARE)
@@ -53,6 +59,8 @@ struct cssh {
     void *context;
     /* Null if libssh has the reason. */
     const char *error;
+    struct ssh_channel_callbacks_struct callbacks;
+    struct cssh_state state;
 };
 
 static void load(void)
@@ -248,10 +256,36 @@ enum cssh_outcome cssh_log_in(struct cssh *connection, const char *user, const c
         return CSSH_NETWORK;
     int result;
     AWAIT(result, SSH_AGAIN, s_channel_open_session(connection->channel));
-    if (result != SSH_OK)
-        return CSSH_NETWORK;
-    AWAIT(result, SSH_AGAIN, s_channel_request_subsystem(connection->channel, "sftp"));
-    return result == SSH_OK ? CSSH_DONE : s_is_connected(connection->session) ? CSSH_NO_SFTP : CSSH_NETWORK;
+    return result == SSH_OK ? CSSH_DONE : CSSH_NETWORK;
+}
+
+static void note_exit(ssh_session session, ssh_channel channel, int code, void *state)
+{
+    *(struct cssh_state *) state = (struct cssh_state){.has_ended = true, .exit_code = code};
+}
+
+static void note_signal(ssh_session session, ssh_channel channel, const char *name, int has_core, const char *message,
+                        const char *language, void *context)
+{
+    struct cssh_state *state = context;
+    *state = (struct cssh_state){.has_ended = true, .exit_code = -1};
+    snprintf(state->signal, sizeof state->signal, "%s", name);
+}
+
+enum cssh_outcome cssh_start(struct cssh *connection, const char *command)
+{
+    int result;
+    if (command) {
+        connection->callbacks = (struct ssh_channel_callbacks_struct){
+            .size = sizeof connection->callbacks, .userdata = &connection->state,
+            .channel_exit_status_function = note_exit, .channel_exit_signal_function = note_signal};
+        s_set_channel_callbacks(connection->channel, &connection->callbacks);
+        setsockopt(connection->socket, IPPROTO_TCP, TCP_USER_TIMEOUT, &(int){120000}, sizeof(int));
+        AWAIT(result, SSH_AGAIN, s_channel_request_exec(connection->channel, command));
+    } else {
+        AWAIT(result, SSH_AGAIN, s_channel_request_subsystem(connection->channel, "sftp"));
+    }
+    return result == SSH_OK ? CSSH_DONE : s_is_connected(connection->session) ? CSSH_NOT_OFFERED : CSSH_NETWORK;
 }
 
 static const char closed[] = "the server closed the connection";
@@ -289,4 +323,39 @@ enum cssh_outcome cssh_read(struct cssh *connection, void *bytes, size_t count)
             return CSSH_STOPPED;
     }
     return CSSH_DONE;
+}
+
+size_t cssh_receive(struct cssh *connection, void *bytes, size_t count, bool from_errors)
+{
+    int size = s_channel_read_nonblocking(connection->channel, bytes, count, from_errors);
+    return size > 0 ? size : 0;
+}
+
+static bool has_unread(struct cssh *connection)
+{
+    return s_channel_poll(connection->channel, 0) > 0 || s_channel_poll(connection->channel, 1) > 0;
+}
+
+struct cssh_state cssh_command_state(struct cssh *connection, bool waits)
+{
+    ssh_channel channel = connection->channel;
+    if (waits && !has_unread(connection) && !(connection->state.has_ended && s_channel_is_eof(channel)))
+        wait_for_server(connection);
+    /* After the end of the output, only this call still handles packets. */
+    s_channel_get_exit_status(channel);
+    bool is_read = !has_unread(connection);
+    struct cssh_state state = connection->state;
+    state.is_at_end = s_channel_is_eof(channel);
+    bool is_closed = !s_is_connected(connection->session) || (is_read && !s_channel_is_open(channel));
+    state.is_lost = is_closed && !(state.has_ended && state.is_at_end);
+    return state;
+}
+
+void cssh_end_input(struct cssh *connection) { s_channel_send_eof(connection->channel); }
+
+void cssh_keep_alive(struct cssh *connection) { s_send_ignore(connection->session, ""); }
+
+bool cssh_has_echoed(struct cssh *connection)
+{
+    return s_channel_request_env(connection->channel, "THALWEG", "") != SSH_AGAIN;
 }

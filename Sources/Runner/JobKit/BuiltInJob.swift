@@ -9,7 +9,7 @@ package protocol BuiltInJob: SendableMetatype {
     /// Does the work of one attempt. Blocking work belongs in `onOwnThread`, and calls `Attempt.check` between effects.
     ///
     /// - Parameter with: already validated against the declaration.
-    /// - Throws: `JobFailure`, or `JobPostponed`.
+    /// - Throws: `JobFailure`, `JobPostponed` or `OutcomeUnknown`.
     static func run(_ with: JobArguments, _ context: JobContext) async throws -> JSONValue
 
     /// Whether an attempt may be cut off anywhere and made again, without any effect happening twice. A stopping runner
@@ -37,6 +37,13 @@ package struct JobPostponed: Error {
         self.delay = delay
         self.reason = reason
     }
+}
+
+/// Ends an attempt that may have had its effect as if its runner had been lost.
+package struct OutcomeUnknown: Error {
+    package let reason: String
+
+    package init(_ reason: String) { self.reason = reason }
 }
 
 package enum JobLimits {

@@ -15,6 +15,7 @@ package struct BuiltInJobs: Sendable {
     /// The one list of the kinds of job.
     private static let kinds: [any BuiltInJob.Type] = [
         ShellJob.self,
+        SSHJob.self,
         HTTPJob.self,
         FileJob.self,
         TransformJob.self,
@@ -36,6 +37,8 @@ package struct BuiltInJobs: Sendable {
         SFTPConnection.self,
         FTPSConnection.self,
         WebDAVConnection.self,
+        SMBConnection.self,
+        SSHConnection.self,
         PlainConnection.self,
         PGPConnection.self,
         SMTPConnection.self,
@@ -103,7 +106,7 @@ package struct BuiltInJobs: Sendable {
 
     /// Does the work of one attempt. The result has no secret in it.
     ///
-    /// - Throws: `JobFailure`, or `JobPostponed`.
+    /// - Throws: `JobFailure`, `JobPostponed` or `OutcomeUnknown`.
     package func perform(
         _ name: String,
         with value: JSONValue,

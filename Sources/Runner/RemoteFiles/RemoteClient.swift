@@ -38,6 +38,8 @@ protocol RemoteClient: Sendable {
     func list(_ folder: RemotePath) throws -> [RemoteFile]
     /// Nil if there is no such file.
     func file(at path: RemotePath) throws -> RemoteFile?
+    /// Waits a moment if the server knows that the file is being written, and then throws `BUSY`.
+    func awaitWriter(of path: RemotePath) throws
     /// - Parameter purpose: completes "cannot …" in a failure.
     func read(_ path: RemotePath, to purpose: String, receive: RemoteSession.Receiver) throws
     func write(_ source: FileSource, at path: RemotePath, to purpose: String) throws
@@ -52,15 +54,18 @@ extension RemoteServer {
     /// Checks that the runner allows the host. The first request logs in.
     func connect(_ context: JobContext) throws -> any RemoteClient {
         switch kind {
-        case .sftp: return SFTPClient(session: try SFTPSession(self, context))
+        case .sftp, .ssh: return SFTPClient(session: try SFTPSession(self, context))
         case .ftps: return FTPSClient(session: try CurlSession(self, context), context: context)
         case .webdav: return WebDAVClient(session: try CurlSession(self, context))
+        case .smb: return SMBClient(session: try SMBSession(self, context))
         }
     }
 }
 
 extension RemoteClient {
     var server: RemoteServer { session.server }
+
+    func awaitWriter(of path: RemotePath) throws {}
 
     /// A listed file with its exact time, if the server reports it; nil if it is gone.
     func completing(_ listed: RemoteFile, in folder: RemotePath) throws -> RemoteFile? {

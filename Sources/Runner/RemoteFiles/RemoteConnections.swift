@@ -14,18 +14,8 @@ package enum SFTPConnection: ConnectionType {
             settings: ["url", "user", "hostKey", SessionPool.setting],
             secrets: ["password", "privateKey", "passphrase"]
         )
-        return RemoteServer.problem(.sftp, settings, secrets, known: known) { server in
-            if server.settings["user"] == nil { return "The setting 'user' is required" }
-            if let problem = SessionPool.problem(in: settings) { return problem }
-            if !server.hostKeys.allSatisfy({ $0.hasPrefix("SHA256:") && $0.count == 50 }) {
-                return "The setting 'hostKey' must be a fingerprint like SHA256:…, as 'ssh-keygen -l' prints it. "
-                    + "Leave it out to see the server's with 'thalweg connections test'"
-            }
-            guard let key = server.secrets["privateKey"] else {
-                return server.secrets["password"] == nil ? "Give the secret 'password' or 'privateKey'" : nil
-            }
-            return key.hasPrefix("-----BEGIN ")
-                ? nil : "The secret 'privateKey' must be the content of a private key file in OpenSSH or PEM format"
+        return RemoteServer.problem(.sftp, settings, secrets, known: known) {
+            SessionPool.problem(in: settings) ?? $0.sshLoginProblem
         }
     }
 
@@ -70,8 +60,54 @@ package enum WebDAVConnection: ConnectionType {
     }
 }
 
+package enum SMBConnection: ConnectionType {
+    package static let name = "smb"
+    package static let summary = """
+        the settings url, user, auth (ntlm or kerberos), kdc, encrypt, temporaryName and keepOpen, and the secret \
+        password.
+        """
+
+    package static func problem(settings: JSONObject, secrets: JSONObject) -> String? {
+        let known = (settings: ["url", "user", "auth", "kdc", "encrypt", SessionPool.setting], secrets: ["password"])
+        return RemoteServer.problem(.smb, settings, secrets, known: known) { server in
+            do throws(JobFailure) { _ = try SMBLogin(server) } catch { return error.text }
+            guard (try? server.path(server.settings["temporaryName"] ?? ".")) != nil else {
+                return "The setting 'temporaryName' must be a name that Windows allows"
+            }
+            return SessionPool.problem(in: settings)
+        }
+    }
+
+    package static func test(_ context: JobContext) async throws -> (works: Bool, detail: String) {
+        try await RemoteServer.test(context)
+    }
+}
+
+package enum SSHConnection: ConnectionType {
+    package static let name = "ssh"
+    package static let summary = """
+        the settings url, user, hostKey (the server's SHA256 fingerprint) and shell (sh, powershell or pwsh), and the \
+        secret password or privateKey (with passphrase).
+        """
+
+    package static func problem(settings: JSONObject, secrets: JSONObject) -> String? {
+        let known = (settings: ["url", "user", "hostKey", "shell"], secrets: ["password", "privateKey", "passphrase"])
+        return RemoteServer.problem(.ssh, settings, secrets, known: known) {
+            (["sh"] + PowerShell.programs).contains($0.settings["shell"] ?? "sh")
+                ? $0.sshLoginProblem : "The setting 'shell' must be sh, powershell or pwsh"
+        }
+    }
+
+    package static func test(_ context: JobContext) async throws -> (works: Bool, detail: String) {
+        try await onOwnThread {
+            _ = try RemoteCommand(context)
+            return (true, "logged in, and started a shell")
+        }
+    }
+}
+
 extension RemoteServer {
-    /// The checks that all three types share, and then `own`.
+    /// The checks that all these types share, and then `own`.
     fileprivate static func problem(
         _ kind: Kind,
         _ settings: JSONObject,
@@ -79,7 +115,7 @@ extension RemoteServer {
         known: (settings: [String], secrets: [String]),
         own: (RemoteServer) -> String?
     ) -> String? {
-        let allSettings = known.settings + ["temporaryName"]
+        let allSettings = known.settings + (kind == .ssh ? [] : ["temporaryName"])
         for (noun, given, names) in [("setting", settings, allSettings), ("secret", secrets, known.secrets)] {
             guard let other = given.keys.first(where: { !names.contains($0) }) else { continue }
             return "The type \(kind.rawValue) has no \(noun) '\(other)'. Use only \(names.joined(separator: ", "))"
@@ -100,6 +136,19 @@ extension RemoteServer {
         } catch {
             return error.text
         }
+    }
+
+    fileprivate var sshLoginProblem: String? {
+        if settings["user"] == nil { return "The setting 'user' is required" }
+        if !hostKeys.allSatisfy({ $0.hasPrefix("SHA256:") && $0.count == 50 }) {
+            return "The setting 'hostKey' must be a fingerprint like SHA256:…, as 'ssh-keygen -l' prints it. "
+                + "Leave it out to see the server's with 'thalweg connections test'"
+        }
+        guard let key = secrets["privateKey"] else {
+            return secrets["password"] == nil ? "Give the secret 'password' or 'privateKey'" : nil
+        }
+        return key.hasPrefix("-----BEGIN ")
+            ? nil : "The secret 'privateKey' must be the content of a private key file in OpenSSH or PEM format"
     }
 
     fileprivate var loginProblem: String? {

@@ -19,7 +19,7 @@ package struct RemoteFileJob {
 
     package init(_ with: JobArguments, _ context: JobContext) throws {
         guard with["connection"] != nil else {
-            throw JobFailure.invalid("'with.connection' is required. Name a connection of type sftp, ftps or webdav")
+            throw JobFailure.invalid("'with.connection' is required. Name one of type sftp, ftps, webdav or smb")
         }
         (self.with, self.context, overwrite) = (with, context, try Overwrite(with))
         client = try RemoteServer(context.attempt.connection).connect(context)
@@ -66,6 +66,7 @@ package struct RemoteFileJob {
 
     private func download() throws -> JSONValue {
         let (path, draft) = (try filePath("path"), try context.files.target(with.required("to")))
+        try client.awaitWriter(of: path)
         guard let file = try client.file(at: path) else {
             throw client.session.failure("NOT_FOUND", "read \(quoted(path.text))", "there is no such file")
         }

@@ -26,6 +26,8 @@ package struct RemoteFileWatcher: TriggerWatcher {
     private static let absenceMilliseconds: Int64 = 86_400_000
     /// What programs call files that they are still writing.
     private static let unfinished = [".tmp", ".part", ".filepart", ".crdownload", "~"]
+    /// What Windows keeps in a folder. Office also has a `~$…` beside each open file.
+    private static let companions = ["thumbs.db", "desktop.ini"]
     /// Failures that concern one file, which must not hold up the others.
     private static let fileFailures = ["FILE", "NOT_FOUND", "INVALID", "TOO_LARGE", "REFUSED"]
 
@@ -36,9 +38,11 @@ package struct RemoteFileWatcher: TriggerWatcher {
     private let pattern: String
     private let collection: String
     private let stableMilliseconds: Int64
+    private let interval: Duration
     private var observations: [String: FileObservation] = [:]
     private var marks: Set<String>
     private var moved: MovedFiles
+    private var busyFiles: BusyFiles
     /// Since when the files of marks have been missing.
     private var absences: [String: Int64] = [:]
     /// Since when a file has had a name that cannot be used.
@@ -46,9 +50,17 @@ package struct RemoteFileWatcher: TriggerWatcher {
 
     package static func watch(_ watch: Watch) async throws {
         var watcher = try RemoteFileWatcher(watch)
-        let interval = try watch.arguments.duration("pollEvery") ?? .seconds(30)
+        let interval = watcher.interval
         while true {
-            let isSettling = try await watcher.poll()
+            let isSettling: Bool
+            do {
+                isSettling = try await watcher.poll()
+            } catch let refusal as JobFailure where refusal.code == "LOGIN" && watcher.client.server.kind == .smb {
+                let advice = "Further tries could lock the account, so polling waits until the connection is saved"
+                var failure = JobFailure(refusal.code, "\(refusal.text). \(advice)", isFinal: true)
+                failure.backoff = .seconds(365 * 86_400)
+                throw failure
+            }
             let wait = isSettling ? min(interval, .milliseconds(watcher.stableMilliseconds)) : interval
             try await Task.sleep(for: max(wait, .milliseconds(250)))
         }
@@ -58,6 +70,9 @@ package struct RemoteFileWatcher: TriggerWatcher {
         let (with, server) = (try watch.arguments, try RemoteServer(watch.context.attempt.connection))
         self.watch = watch
         client = try server.connect(watch.context)
+        client.session.patienceMilliseconds = 0
+        interval = try with.duration("pollEvery") ?? .seconds(30)
+        busyFiles = BusyFiles(watch.cursor.objectValue?["busy"])
         folder = try server.path(with.text("path") ?? ".")
         moveTo = try with.text("moveTo").map { try server.path($0) }
         pattern = try with.text("pattern") ?? "*"
@@ -70,7 +85,9 @@ package struct RemoteFileWatcher: TriggerWatcher {
                 String(decoding: digits[$0...].prefix(Self.markDigits), as: UTF8.self)
             }
         )
-        guard moveTo != folder else { throw JobFailure.invalid("'moveTo' is the folder that is polled. Use another") }
+        guard moveTo.map({ server.identity(of: $0.onServer) }) != server.identity(of: folder.onServer) else {
+            throw JobFailure.invalid("'moveTo' is the folder that is polled. Use another")
+        }
     }
 
     /// - Returns: whether a file is waiting to become stable.
@@ -80,28 +97,32 @@ package struct RemoteFileWatcher: TriggerWatcher {
         let earlier = observations
         (observations, unusable) = try await onOwnThread { [self] in try listFiles() }
         // An earlier file that comes back with its time replaces what has come since.
-        for (name, old) in earlier where observations[name].map({ Self.mark($0.file) != Self.mark(old.file) }) == true {
-            marks.remove(Self.mark(old.file))
+        for (name, old) in earlier where observations[name].map({ mark(of: $0.file) != mark(of: old.file) }) == true {
+            marks.remove(mark(of: old.file))
         }
         let isGrowing = try await takeGrownFiles()
-        let present = observations.values.map { (observation: $0, mark: Self.mark($0.file)) }
+        let present = observations.values.map { (observation: $0, mark: mark(of: $0.file)) }
         forgetMarks(otherThan: present.map(\.mark), now: now)
         let waiting = present.filter { moveTo != nil || !marks.contains($0.mark) }.map(\.observation)
         let stable = waiting.filter { stableMilliseconds == 0 || now - $0.stableSince >= stableMilliseconds }
         var failure: JobFailure?
+        var busy: [(mark: String, failure: JobFailure)] = []
         for file in stable.map(\.file).sorted(by: { ($0.modified ?? 0, $0.name) < ($1.modified ?? 0, $1.name) }) {
             do {
                 try await take(file)
             } catch let own as JobFailure where own.code == "CHANGED" {
                 observations[file.name] = nil
+            } catch let own as JobFailure where own.code == "BUSY" {
+                busy.append((mark(of: file), own))
             } catch let own as JobFailure where Self.fileFailures.contains(own.code) {
                 failure = failure ?? own
             }
         }
-        let known: JSONValue = marks.isEmpty ? .null : .string(marks.sorted().joined())
-        let hasRoom = !moved.entries.isEmpty && marks.count < Self.fileLimit / 2
-        try await watch.save(cursor: hasRoom ? JSONValue(members: ["marks": known, "moved": moved.json]) : known)
-        if let failure { throw failure }
+        let untried = Set(waiting.map { mark(of: $0.file) }).subtracting(stable.map { mark(of: $0.file) })
+        let lasting = busyFiles.review(busy, untried: untried, patience: min(interval * 60, .seconds(3_600)))
+        try await watch.save(cursor: cursor)
+        if let failure = failure ?? lasting { throw failure }
+        watch.show(note: busy.first.map { "it waits: \($0.failure.text)" })
         unusableSince = unusable == nil ? nil : unusableSince ?? now
         if let unusable, let unusableSince {
             // A failure restarts the watcher, so the other files first get the polls that they need to become stable.
@@ -112,6 +133,15 @@ package struct RemoteFileWatcher: TriggerWatcher {
         // A file that has failed before is tried again only once it is stable, so nothing is known until then.
         if !stable.isEmpty || waiting.isEmpty { watch.markHealthy() }
         return stable.count < waiting.count || isGrowing
+    }
+
+    private var cursor: JSONValue {
+        let known: JSONValue = marks.isEmpty ? .null : .string(marks.sorted().joined())
+        var members = JSONObject()
+        members.set("marks", known)
+        if !moved.entries.isEmpty, marks.count < Self.fileLimit / 2 { members.set("moved", moved.json) }
+        if let busy = busyFiles.json { members.set("busy", busy) }
+        return members.count > 1 ? .object(members) : known
     }
 
     /// A moved file that has grown is delivered again, whole, as it would be if it had stayed.
@@ -125,9 +155,9 @@ package struct RemoteFileWatcher: TriggerWatcher {
             var file = grown.file
             file.name = entry.name
             do {
-                try await deliver(file, at: moveTo.child(target), mark: Self.mark(file), shownAt: moveTo.child(target))
+                try await deliver(file, at: moveTo.child(target), mark: mark(of: file), shownAt: moveTo.child(target))
                 moved.entries[target] = MovedFiles.Entry(name: entry.name, size: file.size ?? 0, movedAt: Attempt.now)
-            } catch let failure as JobFailure where failure.code == "CHANGED" {
+            } catch let failure as JobFailure where ["CHANGED", "BUSY"].contains(failure.code) {
                 continue
             }
         }
@@ -148,7 +178,9 @@ package struct RemoteFileWatcher: TriggerWatcher {
     /// - Returns: the matching files by name, and one that cannot be fetched because of its name.
     private func listFiles() throws -> ([String: FileObservation], RemoteFile?) {
         let finished = try client.list(folder).filter { file in
-            !file.name.hasPrefix(".") && !Self.unfinished.contains(where: file.name.lowercased().hasSuffix)
+            let name = file.name.lowercased()
+            return !name.hasPrefix(".") && !name.hasPrefix("~$") && !Self.companions.contains(name)
+                && !Self.unfinished.contains(where: name.hasSuffix)
         }
         let matching = finished.filter { $0.matches(pattern) }
         let files = matching.filter(\.isUsable)
@@ -183,7 +215,7 @@ package struct RemoteFileWatcher: TriggerWatcher {
     }
 
     private mutating func take(_ file: RemoteFile) async throws {
-        let (path, mark) = (folder.child(file.name), Self.mark(file))
+        let (path, mark) = (folder.child(file.name), self.mark(of: file))
         let place = try await onOwnThread { [client, moveTo] in
             try moveTo.map { folder in
                 // If that fails, the move says so.
@@ -233,9 +265,10 @@ package struct RemoteFileWatcher: TriggerWatcher {
         try await watch.deliver(id: "\(sha256)/\(file.name)", trigger: trigger)
     }
 
-    private static func mark(_ file: RemoteFile) -> String {
-        let text = "\(file.size ?? -1) \(file.modified.map(String.init) ?? file.tag) \(file.name)"
-        return String(Digest.hexadecimal(Digest.of(Array(text.utf8))).prefix(markDigits))
+    private func mark(of file: RemoteFile) -> String {
+        let name = client.server.identity(of: file.name)
+        let text = "\(file.size ?? -1) \(file.modified.map(String.init) ?? file.tag) \(name)"
+        return String(Digest.hexadecimal(Digest.of(Array(text.utf8))).prefix(Self.markDigits))
     }
 }
 

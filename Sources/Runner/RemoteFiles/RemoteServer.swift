@@ -5,11 +5,19 @@ import JobKit
 /// The server that a connection names.
 struct RemoteServer: Sendable {
     enum Kind: String {
-        case sftp, ftps, webdav
+        case sftp, ftps, webdav, smb, ssh
+
+        fileprivate var example: String {
+            switch self {
+            case .ssh: "ssh://server.example.com"
+            case .smb: #"smb://files.example.com/share/folder or \\files.example.com\share\folder"#
+            default: "\(schemes[0])://files.example.com/folder"
+            }
+        }
 
         fileprivate var schemes: [String] {
             switch self {
-            case .sftp: ["sftp"]
+            case .sftp, .smb, .ssh: [rawValue]
             case .ftps: ["ftps", "ftp"]
             case .webdav: ["https", "http"]
             }
@@ -27,30 +35,36 @@ struct RemoteServer: Sendable {
     /// The folder in the URL, which no path leaves; nil if the URL has none.
     private let folder: RemotePath?
 
-    init(_ connection: Connection?) throws(JobFailure) {
-        guard let connection, let kind = Kind(rawValue: connection.type) else {
-            throw Self.failure("The connection must be of type sftp, ftps or webdav, not '\(connection?.type ?? "")'")
+    /// - Parameter kinds: permission to fetch files is not permission to run commands.
+    init(_ connection: Connection?, among kinds: [Kind] = [.sftp, .ftps, .webdav, .smb]) throws(JobFailure) {
+        guard let connection, let kind = Kind(rawValue: connection.type), kinds.contains(kind) else {
+            let names = [kinds.dropLast().map(\.rawValue).joined(separator: ", "), kinds[kinds.count - 1].rawValue]
+            let wanted = names.filter { !$0.isEmpty }.joined(separator: " or ")
+            throw Self.failure("The connection must be of type \(wanted), not '\(connection?.type ?? "")'")
         }
         try self.init(kind, settings: connection.settings, secrets: connection.secrets)
     }
 
     init(_ kind: Kind, settings: [String: String], secrets: [String: String]) throws(JobFailure) {
-        guard let url = URLComponents(string: settings["url"] ?? ""), var scheme = url.scheme?.lowercased(),
+        var text = settings["url"] ?? ""
+        if kind == .smb, text.hasPrefix(#"\\"#) {
+            let parts = text.split { $0 == "\\" || $0 == "/" }.map(String.init)
+            text = "smb://" + (parts.prefix(1) + parts.dropFirst().map(\.percentEncoded)).joined(separator: "/")
+        }
+        guard let url = URLComponents(string: text), var scheme = url.scheme?.lowercased(),
             kind.schemes.contains(scheme), url.user == nil, url.query == nil, url.fragment == nil,
             let host = url.encodedHost?.lowercased(), !host.isEmpty, (1...65_535).contains(url.port ?? 1),
             host.allSatisfy({ $0.isASCII && ($0.isLetter || $0.isNumber || ".-_:[]".contains($0)) }),
-            var names = RemotePath.names(in: url.path)
-        else {
-            throw Self.failure(
-                "The setting 'url' must look like \(kind.schemes[0])://files.example.com/folder, without a login"
-            )
-        }
+            var names = RemotePath.names(in: url.path), kind != .ssh || names.isEmpty,
+            // libsmbclient takes no IPv6 address.
+            kind != .smb || !names.isEmpty && !host.contains(":")
+        else { throw Self.failure("The setting 'url' must look like \(kind.example), without a login") }
         if kind == .ftps {
             // To libcurl, ftps:// means implicit TLS.
             scheme = settings["tls"].map { $0 == "implicit" } ?? (url.port == 990) ? "ftps" : "ftp"
         }
-        let port = url.port ?? ["sftp": 22, "ftp": 21, "ftps": 990, "http": 80][scheme] ?? 443
-        let isInLoginFolder = kind != .webdav && names.first == "~"
+        let port = url.port ?? ["sftp": 22, "ssh": 22, "smb": 445, "ftp": 21, "ftps": 990, "http": 80][scheme] ?? 443
+        let isInLoginFolder = [.sftp, .ftps].contains(kind) && names.first == "~"
         let hasFolder = !names.isEmpty
         if isInLoginFolder { names.removeFirst() }
         folder = hasFolder ? RemotePath(names: names, isAbsolute: !isInLoginFolder, baseCount: names.count) : nil
@@ -65,13 +79,20 @@ struct RemoteServer: Sendable {
         (settings["hostKey"] ?? "").split { $0 == "," || $0.isWhitespace }.map { String($0.prefix { $0 != "=" }) }
     }
 
+    /// The same for all spellings of a name that the server takes for one.
+    func identity(of name: String) -> String { kind == .smb ? name.lowercased() : name }
+
     func path(_ text: String) throws(JobFailure) -> RemotePath {
-        guard let names = RemotePath.names(in: text) else {
+        guard kind != .smb || !text.hasPrefix(#"\\"#) else {
+            throw .invalid("\(quoted(text)) names a server. Give the path below the connection's 'url'")
+        }
+        guard let names = RemotePath.names(in: kind == .smb ? text.replacing("\\", with: "/") : text) else {
             throw .notAllowed(
                 "The remote path \(quoted(text)) is not allowed. "
                     + "Use at most \(RemotePath.byteLimit) bytes, without '..' or control characters"
             )
         }
+        for name in names where kind == .smb { try SMBClient.check(name: name) }
         var path = folder ?? RemotePath(names: [], isAbsolute: text.utf8.first == UInt8(ascii: "/"), baseCount: 0)
         path.names += names
         return path

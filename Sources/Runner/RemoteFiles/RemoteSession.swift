@@ -11,6 +11,8 @@ class RemoteSession: @unchecked Sendable {
 
     let server: RemoteServer
     let attempt: Attempt
+    /// How long a request waits for a file that another program has open.
+    var patienceMilliseconds: Int64 = 5_000
     /// Until then, requests go on although the attempt has been stopped.
     private var graceEnd: Int64?
 

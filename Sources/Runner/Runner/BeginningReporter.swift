@@ -20,6 +20,8 @@ final class BeginningReporter: Sendable {
         self.beginning = isHarmless ? nil : cluster.job.customHeaders.member("thalweg:beginning")?.stringValue
     }
 
+    var isOnRecord: Bool { self.state.withLock { $0.hasBegun } }
+
     func begin() async throws {
         guard let beginning else { return }
         self.state.withLock { $0.wasSent = true }

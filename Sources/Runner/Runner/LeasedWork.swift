@@ -177,6 +177,10 @@ struct LeasedWork: JobWork {
             return .outcome(placer.outcome ?? outcome)
         } catch let postponed as JobPostponed {
             return .outcome(.released(after: postponed.delay, reason: postponed.reason))
+        } catch let unknown as OutcomeUnknown {
+            // With its beginning on record, the cluster raises an incident unless the step may be repeated.
+            guard !reporter.isOnRecord else { return Self.released(unknown.reason) }
+            return .failure(JobFailure("NETWORK", unknown.reason + JobFailure.possibleEffect, isFinal: true))
         } catch {
             // Work that fails for lack of a lease has not failed.
             guard Attempt.now < attempt.leaseEnd else { return Self.leaseOver }

@@ -128,7 +128,8 @@ struct WatchSupervisor {
             Console.note("the watch of the schedule \(watch.name) has failed: \(text)")
             var backoff = self.backoffs[watch.revision] ?? Backoff()
             backoff.failures = now - watch.startedAt > Self.delays.longest ? 0 : min(backoff.failures + 1, 10)
-            let delay = min(Self.delays.longest, 500 << Int64(backoff.failures))
+            let asked = Int64(failure.backoff.wholeMilliseconds)
+            let delay = max(asked, min(Self.delays.longest, 500 << Int64(backoff.failures)))
             backoff.until = now + (failure.code == "NOT_ALLOWED" ? Self.delays.notAllowed : delay)
             self.backoffs[watch.revision] = backoff
         }

@@ -16,7 +16,8 @@ import directories
 from connectors import Echo
 from containers import Engine, from_compose, from_helm, run
 from databases import Postgres
-from harness import LONG, PROJECT, long, wait_for
+from file_servers import Samba, SSHServer
+from harness import LONG, PROJECT, long, temporary_folder, wait_for
 from mail_servers import SMTPServer
 from network import HERE, HOSTS, PASSWORD, WORK, Machines, enter_network, make_certificate, publish
 
@@ -27,7 +28,8 @@ IMAGE = Path(os.environ["CHECK_IMAGE"])
 def put_checks(folder):
     shutil.copytree(HERE, folder, dirs_exist_ok=True)
     shutil.copy(PROJECT / "docs/examples/one-task.bpmn", folder)
-    shutil.copy(WORK / "apps.pem", folder)
+    for name in ("apps.pem", "host-key", "ssh-key", "partner-password"):
+        shutil.copy(WORK / name, folder)
 
 
 class Company(unittest.TestCase):
@@ -45,6 +47,14 @@ class Company(unittest.TestCase):
         publish(587, cls.mail.ports["starttls"])
         publish(25, cls.mail.ports["plain"])
         publish(80, int(Echo(cls.addClassCleanup).host.split(":")[1]))
+        servers = temporary_folder(cls.addClassCleanup)
+        ssh, share = SSHServer(servers / "ssh"), Samba(servers / "share")
+        for port, server in ((22, ssh), (445, share)):
+            cls.addClassCleanup(server.kill_sessions)
+            publish(port, server.start().port)
+        (WORK / "host-key").write_text(ssh.settings["hostKey"])
+        (WORK / "ssh-key").write_text(ssh.secrets["privateKey"])
+        (WORK / "partner-password").write_text(share.secrets["password"])
 
     def test_the_checks_have_every_kind_of_job(self):
         kinds = re.findall(r"^## ([a-z]+)$", (PROJECT / "docs/reference/jobs.md").read_text(), re.MULTILINE)

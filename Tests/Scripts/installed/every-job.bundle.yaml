@@ -1,6 +1,7 @@
 name: every-job
 steps:
   - {id: shell, shell: {script: "echo shell"}}
+  - ssh: {connection: server, script: "echo ssh"}
   - {id: web, http: "http://web.example.com/page"}
   - {id: rows, sql: {connection: erp, query: "select count(*) as sales from sale"}}
   - sql: {connection: small, statement: "create table sale (id integer primary key, region text, amount integer)"}
@@ -10,6 +11,7 @@ steps:
   - file: {action: archive, path: sales.csv, to: sales.zip}
   - file: {action: encrypt, connection: keys, path: sales.zip, to: sales.zip.pgp}
   - file: {action: decrypt, connection: keys, path: sales.zip.pgp, to: again.zip}
+  - file: {connection: share, action: upload, path: sales.zip, to: sales.zip}
   - pdf: {html: "<p>Grüße</p>", saveTo: one.pdf}
   - {id: pdf, pdf: {merge: [one.pdf, one.pdf], saveTo: two.pdf}}
   - mail: {connection: office, to: jobs@example.com, subject: Every job, text: Attached., attachments: [two.pdf]}

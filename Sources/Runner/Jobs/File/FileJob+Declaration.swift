@@ -20,7 +20,7 @@ extension FileJob: BuiltInJob {
                 ]),
                 "What to do."
             ).required.alsoInternally("rows", "files", "query"),
-            JobArgument("connection", .connection, "A connection of the type `sftp`, `ftps` or `webdav`.")
+            JobArgument("connection", .connection, "A connection of the type `sftp`, `ftps`, `webdav` or `smb`.")
                 .only(for: "list", "download", "upload", "move", "delete"),
             JobArgument("connection", .connection, "A connection whose secret `password` is that of the zip archive.")
                 .only(for: "archive", "extract"),

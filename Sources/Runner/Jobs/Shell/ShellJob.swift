@@ -6,15 +6,12 @@ import ProcessKit
 
 /// `thalweg:shell`.
 struct ShellJob {
-    private static let errorBytes = 2_000
-
     private var program: KeptProgram
     /// Nil for a folder of its own.
     private let directory: Descriptor?
     private let variables: [(name: String, value: String)]
     private let confinement: Confinement?
-    private let format: String
-    private let meanings: [String: String]
+    private let with: JobArguments
 
     init(_ with: JobArguments, _ allowances: Allowances) throws {
         let (commands, folders) = (AllowedCommands(allowances.commands), AllowedFolders(allowances))
@@ -34,8 +31,7 @@ struct ShellJob {
         let texts = (Self.programTexts + ["directory"]).flatMap { with[$0]?.texts ?? [] }
         let named = allowances.tenant == nil ? [] : MentionedPaths(in: texts, folders: []).named
         confinement = try Confinement(of: path, named: named, allowances)
-        format = try with.word("output")
-        meanings = try Self.meanings(with)
+        self.with = with
         directory = try with.text("directory").map { path in
             do {
                 return try commands.allowsAll && path.hasPrefix("/")
@@ -47,7 +43,7 @@ struct ShellJob {
     }
 
     /// Never empty.
-    private static func commandLine(_ with: JobArguments) throws -> [String] {
+    static func commandLine(_ with: JobArguments) throws -> [String] {
         let script = try with.text("script").map(StrictScript.commandLine)
         let command = try with.texts("command")
         guard let words = script ?? command, script == nil || command == nil, words.first?.isEmpty == false else {
@@ -86,20 +82,6 @@ struct ShellJob {
         return limits
     }
 
-    private static func meanings(_ with: JobArguments) throws -> [String: String] {
-        var meanings = ["0": "ok"]
-        guard let codes = try with.object("exitCodes") else { return meanings }
-        for member in codes.members {
-            guard let code = UInt8(member.key) else {
-                throw JobFailure.invalid(
-                    "The codes in 'with.exitCodes' must be from 0 to 255, not \(quoted(member.key))"
-                )
-            }
-            meanings[String(code)] = try codes.word(member.key)
-        }
-        return meanings
-    }
-
     func run(_ attempt: Attempt, _ files: ShellFiles) throws -> JSONValue {
         try attempt.check()
         let folder: RunnerFolder
@@ -115,127 +97,47 @@ struct ShellJob {
         let directory = try directory ?? Descriptor(folder: home)
         let chosen = Set(variables.map(\.name))
         confinement?.apply(to: &program, home: home, directory: directory, variables: chosen)
-        var capture = Capture(attempt)
+        let advice = "Write it to a file, and save that with 'outputFiles'"
+        var capture = try ProgramCapture(with, attempt, advice: advice)
         defer { capture.finish() }
         let (ending, leftovers) = try program.run(in: directory, attempt) { capture.receive($1, from: $0) }
         capture.finish()
         if leftovers > 0, !attempt.isStopped { attempt.note("Processes that the program left behind were killed.") }
-        let errors = String(decoding: capture.errors, as: UTF8.self).split(whereSeparator: \.isNewline).suffix(10)
-        let details = errors.isEmpty ? "" : ": " + errors.joined(separator: "\n")
-        switch ending {
-        case .signaled(let number): throw JobFailure("SIGNAL_\(number)", "the program was killed\(details)")
-        case .exited(let code):
-            let meaning = meanings[String(code)] ?? "retry"
-            if let failure = Self.failure(Int(code), meaning, "the program ended with \(ending)\(details)") {
-                throw failure
-            }
-            var result = JSONObject()
-            result.set("exitCode", .int(Int64(code)))
-            result.set("status", .string(meaning))
-            do { result.set("output", try output(capture)) } catch let failure as JobFailure where format == "text" {
-                // Most programs print only for the log, so this is a fault only if the output is read.
-                result.omit("output", because: failure.text)
-            }
-            if meaning != "skip" { try files.collect(from: home) }
-            if capture.dataMask.hasMasked, format != "none" { attempt.noteMaskedResult() }
-            return .object(result)
-        }
+        let result = try capture.result(of: ending)
+        if result["status"] != .string("skip") { try files.collect(from: home) }
+        return .object(result)
     }
 
     private func environment(home: String, _ attempt: Attempt) -> [String] {
         var all = ["PATH": AllowedCommands.searchPath, "HOME": home, "LANG": "C.UTF-8"]
-        for (name, value) in variables + attempt.environment { all[name] = value }
-        (all["THALWEG_IDEMPOTENCY_KEY"], all["THALWEG_ATTEMPT"]) = (attempt.idempotencyKey, String(attempt.number))
+        for (name, value) in variables + attempt.programVariables { all[name] = value }
         for texts in attempt.connection.map({ [$0.settings, $0.secrets] }) ?? [] {
             for (name, value) in texts { all["CONNECTION_\(name.uppercased())"] = value }
         }
         return all.map { "\($0.key)=\($0.value)" }.sorted()
-    }
-
-    private func output(_ capture: Capture) throws -> JSONValue {
-        let bytes = capture.output
-        if format == "none" { return .null }
-        let advice = "Write it to a file, and save that with 'outputFiles'"
-        let tooLarge = JobFailure.tooLarge("The program's output is larger than 2 MiB. \(advice)")
-        if capture.isCut { throw tooLarge }
-        guard String(validating: bytes, as: UTF8.self) != nil else {
-            throw JobFailure("BAD_OUTPUT", "The program's output is not UTF-8. \(advice)")
-        }
-        if format == "lines" { return .lines(bytes) }
-        if format == "text" {
-            let text = JSONValue.decoded(bytes.dropLast(bytes.last == 10 ? 1 : 0))
-            // The rest of the result needs room too.
-            guard text.serialized().count < JobLimits.resultBytes - 64 else { throw tooLarge }
-            return text
-        }
-        do {
-            return try JSONParser.parse(bytes)
-        } catch {
-            throw JobFailure("BAD_OUTPUT", "Standard output is not JSON: \(error)")
-        }
-    }
-
-    /// What a program writes: masked first, so that no cut can leave half a secret.
-    private struct Capture {
-        private let attempt: Attempt
-        private let limit = JobLimits.resultBytes
-        private var masks: [SecretMask]
-        /// For the output as a result, which loses less than the log does.
-        private(set) var dataMask: SecretMask
-        private var progress: [UInt8] = []
-        private(set) var output: [UInt8] = []
-        private(set) var isCut = false
-        /// Their end.
-        private(set) var errors: [UInt8] = []
-
-        init(_ attempt: Attempt) {
-            self.attempt = attempt
-            masks = KeptProgram.Outlet.allCases.map { _ in attempt.secrets }
-            dataMask = attempt.secrets.forEvents.forData
-        }
-
-        mutating func receive(_ chunk: [UInt8], from outlet: KeptProgram.Outlet, isLast: Bool = false) {
-            let bytes = masks[outlet.rawValue - 1].pass(chunk, isLast: isLast)
-            switch outlet {
-            case .output:
-                attempt.write(bytes, to: .output)
-                guard !isCut else { return }
-                let data = dataMask.pass(chunk, isLast: isLast)
-                isCut = output.count + data.count > limit
-                output += data[..<min(data.count, limit - output.count)]
-            case .errors:
-                attempt.write(bytes, to: .errors)
-                errors.append(bytes[...], keepingLast: ShellJob.errorBytes)
-            case .progress:
-                progress.append(bytes[...], keepingLast: 1_024)
-                let lines = progress.split(separator: 10, omittingEmptySubsequences: false)
-                progress = Array(lines.last ?? [])
-                if let line = lines.dropLast().last { attempt.progress(String(decoding: line, as: UTF8.self)) }
-            }
-        }
-
-        mutating func finish() {
-            for outlet in KeptProgram.Outlet.allCases { receive([], from: outlet, isLast: true) }
-        }
     }
 }
 
 extension ShellJob: JobRules {
     static func check(_ with: JobArguments) throws {
         _ = try commandLine(with)
-        _ = try meanings(with)
+        _ = try ProgramCapture.meanings(with)
     }
 
     static func failure(insteadOf result: JSONValue, _ with: JobArguments) throws -> JobFailure? {
         guard let code = result.objectValue?["exitCode"]?.int64Value.map({ Int($0) }) else { return nil }
-        return failure(code, try meanings(with)[String(code)] ?? "retry", "the program ended with exit code \(code)")
+        let meaning = try ProgramCapture.meanings(with)[String(code)] ?? "retry"
+        return ProgramCapture.failure(code, meaning, "the program ended with exit code \(code)")
     }
 
     static func isFinal(_ code: String, _ with: JobArguments) throws -> Bool? {
-        try JobFailure.number(after: "EXIT_", in: code).map { try meanings(with)[String($0)] == "fail" }
+        try JobFailure.number(after: "EXIT_", in: code).map { try ProgramCapture.meanings(with)[String($0)] == "fail" }
     }
+}
 
-    private static func failure(_ code: Int, _ meaning: String, _ text: String) -> JobFailure? {
-        meaning == "retry" || meaning == "fail" ? JobFailure("EXIT_\(code)", text, isFinal: meaning == "fail") : nil
+extension Attempt {
+    /// What a program is told about the job and this attempt.
+    var programVariables: [(name: String, value: String)] {
+        environment + [("THALWEG_IDEMPOTENCY_KEY", idempotencyKey), ("THALWEG_ATTEMPT", String(number))]
     }
 }

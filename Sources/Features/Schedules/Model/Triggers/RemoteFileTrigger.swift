@@ -6,7 +6,7 @@ struct RemoteFileTrigger: WatchedTrigger {
     static let kind = FileTrigger.kind
     static let properties = WatchAccess.properties + FileTrigger.properties + ["path", "moveTo"]
     static let cause = RunCause.file
-    static let connectionTypes = ["sftp", "ftps", "webdav"]
+    static let connectionTypes = ["sftp", "ftps", "webdav", "smb"]
 
     let access: WatchAccess
     let subject: String

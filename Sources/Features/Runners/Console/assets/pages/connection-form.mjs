@@ -20,6 +20,8 @@ const types = {
     sftp: 'url user hostKey !password !privateKey !passphrase keepOpen=|false',
     ftps: 'url user !password tls=|explicit|implicit ca',
     webdav: 'url user !password auth=|basic|digest ca',
+    smb: 'url user !password auth=|ntlm|kerberos kdc@kerberos encrypt=|false keepOpen=|false',
+    ssh: 'url user hostKey !password !privateKey !passphrase shell=|sh|powershell|pwsh',
     smtp: `url from ehloName maxConnections ${mail} !refreshToken@oauth2 tls=|false ca`,
     imap: `url ${mail} !refreshToken@oauth2 tls=|false ca`,
     pgp: 'publicKey !privateKey !passphrase',

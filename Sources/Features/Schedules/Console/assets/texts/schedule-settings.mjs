@@ -124,8 +124,8 @@ export const scheduleSettingTexts = {
     ],
     'setting.connection': ['Connection', 'Verbindung'],
     'meaning.file-connection': [
-        "SFTP, FTPS or WebDAV. Without one, the schedule's drop folder is watched",
-        'SFTP, FTPS oder WebDAV. Ohne Verbindung gilt der Ablageordner des Zeitplans',
+        "SFTP, FTPS, WebDAV or SMB. Without one, the schedule's drop folder is watched",
+        'SFTP, FTPS, WebDAV oder SMB. Ohne Verbindung gilt der Ablageordner des Zeitplans',
     ],
     'meaning.database-connection': ['Of the type postgres, sqlite or odbc', 'Vom Typ postgres, sqlite oder odbc'],
     'meaning.mailbox-connection': ['Of the type imap', 'Vom Typ imap'],

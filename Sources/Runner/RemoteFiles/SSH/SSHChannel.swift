@@ -3,7 +3,7 @@ import CSSH
 import JobKit
 import Synchronization
 
-/// A byte stream to the SFTP subsystem of a server whose host key has been verified.
+/// A byte stream to the SFTP subsystem or a command of a server whose host key has been verified.
 final class SSHChannel: ReusableSession {
     private static let connectSeconds = 30
     /// A server shows one host key in each connection. These are their types, with the algorithms that ask for them.
@@ -22,13 +22,14 @@ final class SSHChannel: ReusableSession {
     /// Why the session has ended a wait.
     private var interruption: (any Error)?
 
-    /// Connects and logs in.
-    init(_ session: RemoteSession, to purpose: String) throws {
+    /// Connects, logs in, and starts the command. Without one, it starts SFTP.
+    init(_ session: RemoteSession, to purpose: String, command: String? = nil) throws {
         self.session = session
         try connectToKnownKey(purpose)
         let (user, secrets) = (session.server.settings["user"] ?? "", session.server.secrets)
         let (password, key) = (secrets["password"], secrets["privateKey"].map { $0 + "\n" })
         try run(purpose) { cssh_log_in(handle, user, password, key, secrets["passphrase"]) }
+        try run(purpose) { cssh_start(handle, command) }
     }
 
     deinit { quit() }
@@ -46,6 +47,19 @@ final class SSHChannel: ReusableSession {
     }
 
     func quit() { if let handle = exchange(&handle, with: nil) { cssh_close(handle) } }
+
+    // MARK: Commands
+
+    /// - Returns: how many bytes have arrived.
+    func receive(into buffer: inout [UInt8], fromErrors: Bool) -> Int {
+        let size = buffer.count
+        return cssh_receive(handle, &buffer, size, fromErrors)
+    }
+
+    func state(waiting: Bool) -> cssh_state { cssh_command_state(handle, waiting) }
+    func endInput() { cssh_end_input(handle) }
+    func keepAlive() { cssh_keep_alive(handle) }
+    func hasEchoed() -> Bool { cssh_has_echoed(handle) }
 
     // MARK: Host keys
 
@@ -88,7 +102,7 @@ final class SSHChannel: ReusableSession {
             Unmanaged.passUnretained(self).toOpaque()
         )
         guard handle != nil else {
-            throw JobFailure.unsupported("SFTP needs libssh on this runner. Install the package libssh-4")
+            throw JobFailure.unsupported("SSH and SFTP need libssh on this runner. Run: apt-get install libssh-4")
         }
         let (host, port) = (session.server.host.filter { !"[]".contains($0) }, String(session.server.port))
         try run(purpose, seconds: Self.connectSeconds) {
@@ -127,8 +141,9 @@ final class SSHChannel: ReusableSession {
         case CSSH_DENIED:
             let text = "the login was refused. Check the connection's user and secrets"
             throw session.failure("LOGIN", purpose, text, isFinal: true)
-        case CSSH_NO_SFTP:
-            throw session.failure("CONNECTION", purpose, "the server offers SSH, but not SFTP", isFinal: true)
+        case CSSH_NOT_OFFERED:
+            let text = "the server offers SSH, but " + (session.server.kind == .ssh ? "no commands" : "not SFTP")
+            throw session.failure("CONNECTION", purpose, text, isFinal: true)
         default: throw session.failure("NETWORK", purpose, reason)
         }
     }
