@@ -11,7 +11,10 @@ extension Resolver {
         let path = frame.prefix + component.path
         var field = try self.field(component, frame, accept: node["accept"]?.stringValue ?? "")
         let original = frame.original[path: path].flatMap { $0.isNull ? nil : $0 }
-        let entered = frame.isEditable ? frame.entered[path: path] : nil
+        var entered = frame.isEditable ? frame.entered[path: path] : nil
+        if original?.isMask == true, entered == original { entered = nil }
+        // The value behind a mask stays as it is, so no rule can be applied to it.
+        let staysHidden = original?.isMask == true && entered == nil
         let (held, withdrawn) = self.offer(original, in: &field, id: node["id"]?.text ?? "")
         let accepted = field.normalized(entered ?? held ?? component["defaultValue"])
         let value = accepted ?? field.empty
@@ -22,7 +25,7 @@ extension Resolver {
             self.submit(value, at: path, isChange: isChange, frame, &data)
             let isWithdrawn = (value.arrayValue ?? [value]).contains { withdrawn.contains($0.json) }
             let isMalformed = (entered != nil && accepted == nil) || isWithdrawn
-            if let broken = isMalformed ? field.malformed : field.brokenRule(value) {
+            if !staysHidden, let broken = isMalformed ? field.malformed : field.brokenRule(value) {
                 let key = (frame.location + path).joined(separator: ".")
                 self.result.violations.append(ResolvedForm.Violation(key: key, message: broken.message))
                 node.set("error", broken.json)
@@ -104,4 +107,9 @@ extension Resolver {
         }
         return field
     }
+}
+
+extension JSONValue {
+    /// Whether it stands for a sensitive value, or a list of them.
+    fileprivate var isMask: Bool { (self.arrayValue ?? [self]).contains(.string("***")) }
 }

@@ -70,6 +70,8 @@ public struct ProcessInstanceRecord: Hashable, Sendable {
     /// It has the data types that its group had when it gave out this key. Set by a migration, or by a caller that
     /// keeps older types.
     public var typesKey: Key?
+    /// The places of sensitive values that its model does not tell: see `SensitivePlace`.
+    public var sensitivePlaces: String?
 
     @inlinable public init(
         key: Key = Key(0),
@@ -183,6 +185,7 @@ extension ProcessInstanceRecord: Record {
         try visitor.field("recipient", &jointRecipient, since: 5)
         try startedBy.fields("startedBy", "startedByKey", &visitor)
         try visitor.field("typesKey", &typesKey, since: 6)
+        try visitor.field("sensitivePlaces", &sensitivePlaces, since: 6)
     }
 }
 

@@ -5,8 +5,19 @@ public struct VariableRecord: Hashable, Sendable {
     public var scopeKey: Key
     public var processInstanceKey: Key
     public var name: String
-    /// One JSON value.
-    public var value: [UInt8]
+    /// One JSON value, with its sensitive parts masked. Searches, indexes and events know only this one.
+    public var shownValue: [UInt8]
+    /// The whole value; nil unless parts of it are masked.
+    public var hiddenValue: String?
+
+    /// One JSON value, as the engine and workers get it.
+    @inlinable public var value: [UInt8] {
+        get {
+            guard let hiddenValue else { return shownValue }
+            return Array(hiddenValue.utf8)
+        }
+        set { (shownValue, hiddenValue) = (newValue, nil) }
+    }
 
     @inlinable public init(
         key: Key = Key(0),
@@ -19,7 +30,7 @@ public struct VariableRecord: Hashable, Sendable {
         self.scopeKey = scopeKey
         self.processInstanceKey = processInstanceKey
         self.name = name
-        self.value = value
+        self.shownValue = value
     }
 }
 
@@ -48,7 +59,8 @@ extension VariableRecord: Record {
         try visitor.field("scopeKey", &scopeKey)
         try visitor.field("processInstanceKey", &processInstanceKey)
         try visitor.field("name", &name)
-        try visitor.text("value", &value)
+        try visitor.text("value", &shownValue)
+        try visitor.field("hiddenValue", &hiddenValue, since: 6)
     }
 }
 
@@ -65,9 +77,18 @@ extension View {
             ViewField("processInstanceKey", .key),
             ViewField("rootProcessInstanceKey", .key, from: .instance(), in: .item),
             ViewField("tenantId", .string, from: .instance()),
+            ViewField("hiddenValue", .string, in: [], isAdded: true),
         ],
         filters: [("isTruncated", .unsupported)]
     )
+}
+
+extension ViewRow {
+    /// The unmasked value of a variable. Only the route that reveals it may give it to a client.
+    package var wholeValue: String {
+        let hidden = text("hiddenValue", of: .variable)
+        return hidden.isEmpty ? text("value", of: .variable) : hidden
+    }
 }
 
 extension RecordStore {

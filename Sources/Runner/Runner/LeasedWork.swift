@@ -70,6 +70,8 @@ struct LeasedWork: JobWork {
             ),
             leaseEnd: self.leaseEnd(askedAt: job.askedAt)
         )
+        let sensitive = job.customHeaders.member("thalweg:sensitive")?.stringValue.flatMap { try? JSONParser.parse($0) }
+        for text in (sensitive?.arrayValue ?? []).compactMap(\.stringValue) { attempt.hide(text, inData: false) }
         let outcome: JobOutcome
         switch await self.ending(of: job, attempt) {
         case .outcome(let own):

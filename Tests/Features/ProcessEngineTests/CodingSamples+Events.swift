@@ -247,6 +247,7 @@ extension CodingSamples {
         ("instanceMigrated-types", InstanceMigrated(key: key, definitionKey: other, time: 4, typesKey: other)),
         ("elementMigrated-form", ElementMigrated(key: key, elementID: "e", formKey: other)),
         ("completedTaskMigrated", CompletedTaskMigrated(key: key, elementID: "e")),
+        ("sensitivePlacesLearned", SensitivePlacesLearned(key: key, places: "e")),
         (
             "flowsMigrated",
             FlowsMigrated(scope: key, flows: [.init(gateway: 1, flow: 2, newGateway: 3, newFlow: .max), .init()])

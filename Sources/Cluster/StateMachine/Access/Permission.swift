@@ -32,6 +32,7 @@ package struct Permission: Hashable, Sendable, CustomStringConvertible {
     package static let cancelInstance = process("CANCEL_PROCESS_INSTANCE")
     package static let suspendInstance = process("SUSPEND_PROCESS_INSTANCE")
     package static let deleteInstance = process("DELETE_PROCESS_INSTANCE")
+    package static let revealVariable = process("REVEAL_VARIABLE")
     /// Granted by job type, and only through the roles `worker` and `worker:TYPE`.
     package static let work = Permission("JOB_TYPE", "WORK")
     /// Never granted: it carries the ids of a caller's roles, in a form that nodes of every release can read.

@@ -34,9 +34,11 @@ enum RunAgainRoute {
         let (key, body) = (try call.key("processInstanceKey"), try call.object(isRequired: false))
         let run = try await call.existingRow(.processInstance, key)
         let request = try RunAgainRequest(request: body)
-        let creation = try await creation(of: key, run, version: request.definitionKey, call.seeingAll)
+        let (creation, earlier) = try await creation(of: key, run, version: request.definitionKey, call.seeingAll)
         var command = RunAgain(key, as: creation)
-        (command.inputs, command.cancels) = (request.inputs ?? VariableDocument(), request.cancels)
+        let inputs = request.inputs ?? VariableDocument()
+        // The start refuses the masks that remain.
+        (command.inputs, command.cancels) = ((try? inputs.unmasked(readFrom: earlier)) ?? inputs, request.cancels)
         command.reason = try call.reason(in: body)
         var details: [[UInt8]] = []
         try await call.seeingAll.forEachRow(
@@ -59,9 +61,9 @@ enum RunAgainRoute {
         )
     }
 
-    /// What would start the run as it was started.
+    /// What would start the run as it was started, and the variables that its inputs come from.
     private static func creation(of key: Key, _ run: ViewRow, version: Key?, _ call: Call) async throws
-        -> Command.CreateInstance
+        -> (Command.CreateInstance, [VariableRecord])
     {
         let view = View.processInstance
         func text(_ field: String) -> String? {
@@ -91,11 +93,15 @@ enum RunAgainRoute {
         )
         creation.startedBy.name = text("startedBy")
         creation.startedBy.accountKey = run.integer("startedByKey", of: view).map { Key($0) }
+        var earlier: [VariableRecord] = []
         try await call.forEachRow(of: .variable, filter) { row in
-            let value = Array(row.text("value", of: .variable).utf8)
-            creation.variables.entries.append(.init(name: row.text("name", of: .variable), value: value))
+            let shown = Array(row.text("value", of: .variable).utf8)
+            var variable = VariableRecord(name: row.text("name", of: .variable), value: shown)
+            variable.hiddenValue = row.wholeValue
+            earlier.append(variable)
         }
-        return creation
+        creation.variables.entries = earlier.map { .init(name: $0.name, value: $0.value) }
+        return (creation, earlier)
     }
 
     private static func definition(for run: ViewRow, _ wanted: Key?, _ call: Call) async throws -> Key {

@@ -284,7 +284,7 @@ extension VariableCreated: StreamedEvent {
             variable: row.key,
             name: row.name,
             scope: row.scopeKey,
-            value: row.value,
+            value: row.shownValue,
             note
         )
     }

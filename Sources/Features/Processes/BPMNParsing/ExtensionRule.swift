@@ -12,6 +12,8 @@ struct ExtensionRule: Sendable {
         case variable
         /// Names of variables, separated by commas or spaces.
         case variables
+        /// The same, each perhaps followed by names of its members, with dots between them.
+        case paths
         case duration
         case integer(ClosedRange<Int>)
         /// One of these words. One that ends in a colon is followed by a code.
@@ -38,7 +40,15 @@ struct ExtensionRule: Sendable {
         .assignment,
         .exclude,
         .warnings,
+        .sensitive,
     ]
+
+    private static let sensitive = ExtensionRule(
+        name: "sensitive",
+        attributes: ["variables": .paths],
+        required: ["variables"],
+        applies: { $0.kind == .process }
+    )
 
     /// A bundle's `strict` and `accept`.
     private static let warnings = ExtensionRule(
@@ -66,6 +76,7 @@ extension ModelBuilder {
             .filter { node in tree[node].namespace == .thalweg && Self.rule(named: tree[node].name) != nil }
         guard !nodes.isEmpty else { return }
         context.element.extensionElements = self.read(nodes, by: ExtensionRule.all)
+        if context.element[extension: "sensitive"] != nil { self.draft.featureLevel = 6 }
     }
 
     static func rule(named name: String) -> ExtensionRule? { ExtensionRule.all.first { $0.name == name } }
@@ -131,6 +142,12 @@ extension ModelBuilder {
         case .variables:
             let isValid = ExtensionElement.names(in: text).allSatisfy { Self.isVariableName($0[...]) }
             return isValid ? nil : "names of variables, separated by commas"
+        case .paths:
+            let isValid = ExtensionElement.names(in: text).allSatisfy { path in
+                let names = path.split(separator: ".", omittingEmptySubsequences: false)
+                return Self.isVariableName(names[0]) && !names.contains { $0.isEmpty || $0.contains("[") }
+            }
+            return isValid ? nil : "variables or their members, like 'token, customer.iban'"
         case .duration: return DurationText.milliseconds(text) != nil ? nil : "a duration such as '30s' or 'PT30S'"
         case .integer(let range):
             if let number = Int(text), range.contains(number) { return nil }

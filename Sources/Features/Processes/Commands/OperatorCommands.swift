@@ -232,12 +232,12 @@ struct PublishCommand: AsyncParsableCommand {
 struct VariablesCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "variables",
-        abstract: "Change the variables of a running instance.",
+        abstract: "Change the variables of a running instance, or reveal a sensitive one.",
         discussion: """
             Example:
               thalweg variables set 2251799813685252 '{"amount": 95}'
             """,
-        subcommands: [VariablesSetCommand.self]
+        subcommands: [VariablesSetCommand.self, VariablesRevealCommand.self]
     )
 }
 

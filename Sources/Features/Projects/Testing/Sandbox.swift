@@ -40,6 +40,7 @@ final class Sandbox {
         var modules = ModuleEnvironment()
         var engine = EngineEnvironment(modelReader: models, timeZoneRules: SystemTimeZones())
         engine.onFailedExpression = { [failedExpressions] in failedExpressions.add($0, source: $1) }
+        engine.hidesValues = false
         environment = engine
         modules[EngineEnvironment.self] = environment
         state = try SQLiteState.inMemory(schema: Schema(catalogue))

@@ -150,6 +150,7 @@ def fill():
         KNOWN[key] = step(f"POST /v2/{collection}/search", {})["items"][0][key]
     step("GET /thalweg/v1/process-definitions/{processDefinitionKey}/insight")
     step("GET /thalweg/v1/process-instances/{processInstanceKey}/forecast")
+    step("POST /thalweg/v1/variables/{variableKey}/reveal")
 
 
 def walk_decisions():

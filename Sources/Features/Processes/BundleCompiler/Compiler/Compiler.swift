@@ -70,6 +70,7 @@ struct Compiler {
         var extensions = self.inputs(root["inputs"], of: &bundle)
         let content = self.process(root)
         self.reportUnknownNames()
+        extensions += self.sensitive(root)
         guard self.findings.error == nil else { return bundle }
         if self.hasUndo { extensions.append(XMLElement("thalweg:undoInterrupted")) }
         if let warnings = self.warningPlan.element { extensions.append(warnings) }
@@ -105,6 +106,30 @@ struct Compiler {
                 self.findings.add(finding.rule, at: step ?? root, finding.message, advice: advice)
             }
         }
+    }
+
+    /// A misspelt name would leave its value in the open, so it is an error.
+    private mutating func sensitive(_ root: YAMLNode) -> [XMLElement] {
+        let inputs = (root["inputs"]?.entries ?? []).filter { $0.value["sensitive"]?.value?.boolValue == true }
+        var paths = inputs.map(\.name)
+        let known = self.names.declared.filter { $0.value.kind != .step }.keys.sorted() + ["outputs", "trigger"]
+        for node in root["sensitive"]?.items ?? [] {
+            guard let path = node.scalar else { continue }
+            let name = String(path.prefix { $0 != "." })
+            paths.append(path)
+            guard !known.contains(name) || path.contains(where: { $0.isWhitespace || ",[".contains($0) }) else {
+                continue
+            }
+            self.findings.stepID = nil
+            let advice = self.findings.hint(for: name, among: known) ?? "Write it like token or login.body.token."
+            self.findings.add(
+                .bundleName,
+                at: node,
+                "\(quoted(path)) is no input, item or result of a step.",
+                advice: advice
+            )
+        }
+        return paths.isEmpty ? [] : [XMLElement("thalweg:sensitive", ["variables": paths.joined(separator: ", ")])]
     }
 
     // MARK: Inputs

@@ -55,6 +55,7 @@ struct Vocabulary: Sendable {
         Field("timeZone", .text, "The zone of today() and now(), and of formatted times, like Europe/Berlin."),
         Field("strict", .boolean, "With false, the bundle accepts every name that `accept` can have."), Self.accept,
         Field("inputs", .map(keys: .variable, Self.input), "What a run is started with."),
+        Field("sensitive", .list(.text), "The inputs and results that are shown to nobody, like login.body.token."),
         Field("defaults", .object([Self.retry, Self.timeout]), "For each job that does not say it itself."),
         Field("steps", .steps, "What is done, in order.").required,
         Field("outputs", .map(keys: nil, .anything), "What a caller gets."),
@@ -211,6 +212,7 @@ struct Vocabulary: Sendable {
             Field("default", .anything, "Its value if none is given."),
             Field("required", .boolean, "Default: true, unless it has a default."),
             Field("values", .list(.anything), "All values that it may have."),
+            Field("sensitive", .boolean, "With true, it is shown to nobody."),
         ]
         return .either([type, .object(fields)])
     }()

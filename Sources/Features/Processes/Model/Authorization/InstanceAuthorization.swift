@@ -108,7 +108,7 @@ extension [MappingInstruction] {
 /// Checks a caller against the authorization rules of an instance's model, which depend on its state. They are checked
 /// in the transaction that makes the change, in addition to the caller's ordinary permissions.
 struct InstanceAuthorization: EnginePart, EmitsEvents, UsesTransaction, UsesChangeCache, UsesExpressions, UsesInstances,
-    UsesMappings, UsesPlacements
+    UsesMappings, UsesPlacements, UsesSensitiveValues
 {
     let core: Core<Self>
 

@@ -45,7 +45,8 @@ final class InstanceFacts: FEELScope {
     static let allName = "input"
 
     private let authorization: InstanceAuthorization
-    private let model: ProcessModel
+    private let process: CompiledProcess
+    private var model: ProcessModel { process.model }
     private let instance: Key
     /// The first variables of an instance that does not exist yet.
     private let planned: VariableDocument?
@@ -75,8 +76,8 @@ final class InstanceFacts: FEELScope {
         planned: VariableDocument?,
         _ authorization: InstanceAuthorization
     ) {
-        (self.authorization, self.model, self.instance, self.planned) = (
-            authorization, process.model, instance, planned
+        (self.authorization, self.process, self.instance, self.planned) = (
+            authorization, process, instance, planned
         )
         variables = VariableLookup(
             expressions: authorization.expressions,
@@ -119,7 +120,7 @@ final class InstanceFacts: FEELScope {
             case Self.allName: value = .context(FEELContext(try allVariables().map { ($0.name, try read($0.value)) }))
             default: value = try variable(name)
             }
-            variablesRead[name] = value ?? .null
+            variablesRead[name] = try isHidden(name) ? .string(ValueMask.text) : value ?? .null
             return value
         } catch {
             failure = error
@@ -128,6 +129,16 @@ final class InstanceFacts: FEELScope {
     }
 
     func function(named name: String) -> FEELFunction? { variables.function(named: name) }
+
+    /// For a client's own conditions, which must not confirm a hidden value.
+    func maskVariables() { variables.isMasked = true }
+
+    private func isHidden(_ name: String) throws -> Bool {
+        let rule = authorization.sensitiveValues
+        return try (name == Self.allName ? allVariables().map(\.name) : [name]).contains {
+            try rule.hides($0, in: process) || rule.hiddenRow($0, chain: [instance], instance: instance) != nil
+        }
+    }
 
     private func variable(_ name: String) throws -> FEELValue? {
         if let planned {
@@ -141,7 +152,7 @@ final class InstanceFacts: FEELScope {
     private func allVariables() throws -> [VariableDocument.Entry] {
         if let planned { return planned.entries }
         return try authorization.state.variables(scope: instance, processInstance: instance)
-            .map { VariableDocument.Entry(name: $0.name, value: $0.value) }
+            .map { VariableDocument.Entry(name: $0.name, value: variables.isMasked ? $0.shownValue : $0.value) }
     }
 
     private func read(_ json: [UInt8]) throws -> FEELValue {

@@ -9,6 +9,10 @@ struct DecisionTrace {
     private static let leastValueBytes = 256
     private let valueBytes: Int
     private var bytesLeft: Int
+    /// Whether the inputs and the required decisions are masked: any of them may be made of a hidden value.
+    var hidesSteps = false
+    var hidesResult = false
+    var texts: SensitiveTexts?
 
     init(_ limits: EngineLimits) { (valueBytes, bytesLeft) = (limits.decisionValueBytes, limits.decisionTraceBytes) }
 
@@ -19,17 +23,25 @@ struct DecisionTrace {
     }
 
     /// The value as JSON, or a prefix of that as a JSON string.
-    private func json(of value: FEELValue) -> [UInt8] {
-        let json = VariableConversion.json(of: value)
+    private func json(of value: FEELValue, isHidden: Bool) -> [UInt8] {
+        var json = VariableConversion.json(of: value)
+        if let texts {
+            let shown = ValueMask.parse(json).map {
+                ValueMask.shown($0, hiding: isHidden ? [[]] : [], other: texts.masked(message:))
+            }
+            json = (shown ?? .null).serialized()
+        }
         let limit = min(valueBytes, max(bytesLeft, Self.leastValueBytes))
         guard json.count > limit else { return json }
         return VariableConversion.json(of: .string(String(decoding: json.prefix(limit), as: UTF8.self) + Self.ellipsis))
     }
 
-    private func text(of value: FEELValue) -> String { String(decoding: json(of: value), as: UTF8.self) }
+    private func text(of value: FEELValue, isHidden: Bool) -> String {
+        String(decoding: json(of: value, isHidden: isHidden), as: UTF8.self)
+    }
 
     mutating func result(_ value: FEELValue) -> [UInt8] {
-        let json = json(of: value)
+        let json = json(of: value, isHidden: hidesResult)
         bytesLeft -= json.count
         return json
     }
@@ -41,7 +53,7 @@ struct DecisionTrace {
             writer.beginObject()
             writer.member("inputId", input.id)
             writer.member("inputName", input.name)
-            writer.member("inputValue", text(of: input.value))
+            writer.member("inputValue", text(of: input.value, isHidden: hidesSteps))
             writer.endObject()
         }
         writer.endArray()
@@ -62,7 +74,7 @@ struct DecisionTrace {
                 writer.beginObject()
                 writer.member("outputId", output.id)
                 writer.member("outputName", output.name)
-                writer.member("outputValue", text(of: output.value))
+                writer.member("outputValue", text(of: output.value, isHidden: hidesResult))
                 writer.member("ruleId", rule.id)
                 writer.member("ruleIndex", rule.index)
                 writer.endObject()

@@ -1,10 +1,11 @@
+import BPMNModel
 import Basics
 import DMN
 import FEEL
 import Records
 
 /// Evaluates DMN decisions.
-struct Decisions: EnginePart, EmitsEvents, UsesTransaction, UsesExpressions, UsesVariables {
+struct Decisions: EnginePart, EmitsEvents, UsesTransaction, UsesExpressions, UsesVariables, UsesSensitiveValues {
     let core: Core<Self>
 
     /// Evaluates a decision, and records an instance of each decision that was evaluated for it. If the evaluation
@@ -30,7 +31,16 @@ struct Decisions: EnginePart, EmitsEvents, UsesTransaction, UsesExpressions, Use
         if size > CommandSize.variableBytes {
             failure = "The result has \(size) bytes, but at most \(CommandSize.variableBytes) are allowed."
         }
-        var instances = records(of: evaluation, compiled, root: decision)
+        var trace = DecisionTrace(environment.limits)
+        if let element {
+            let active = try located(element)
+            trace.hidesSteps = variables.hasReadHidden
+            trace.hidesResult =
+                try sensitiveValues.hides(active.element.calledDecision?.resultVariable[0] ?? "", at: active)
+            trace.texts = try sensitiveValues.texts(at: element)
+            failure = failure.map { trace.texts?.masked(message: $0) ?? $0 }
+        }
+        var instances = records(of: evaluation, compiled, root: decision, &trace)
         instances[instances.count - 1].isFailed = failure != nil
         instances[instances.count - 1].failure = failure.map { String($0.prefix(4_096)) }
         var position = element == nil ? try state.standaloneDecisionBytes() : 0
@@ -51,7 +61,8 @@ struct Decisions: EnginePart, EmitsEvents, UsesTransaction, UsesExpressions, Use
     private func records(
         of evaluation: DecisionEvaluation,
         _ compiled: CompiledDecisions,
-        root: FileVersionRecord
+        root: FileVersionRecord,
+        _ trace: inout DecisionTrace
     ) -> [DecisionInstanceRecord] {
         let evaluationKey = newKey()
         func record(_ version: FileVersionRecord, type: Decision.Kind) -> DecisionInstanceRecord {
@@ -73,12 +84,12 @@ struct Decisions: EnginePart, EmitsEvents, UsesTransaction, UsesExpressions, Use
         var records = evaluation.decisions.map {
             record(compiled.versions[$0.resourceName]?[TextID($0.id)] ?? root, type: $0.kind)
         }
-        var trace = DecisionTrace(environment.limits)
         // The requested decision comes last, and has the first claim on the budget.
         for (place, evaluated) in evaluation.decisions.enumerated().reversed() {
             records[place].result = trace.result(evaluated.output)
             records[place].inputs = trace.inputs(evaluated.inputs)
             records[place].matchedRules = trace.rules(evaluated.matchedRules)
+            if trace.hidesSteps { trace.hidesResult = true }
         }
         return records.isEmpty ? [record(root, type: .unknown)] : records
     }

@@ -151,6 +151,7 @@ extension Instances {
         guard let child = try state.processInstance(key), let caller = child.parentElementInstanceKey,
             let record = try state.elementInstance(caller)
         else { return }
+        try sensitivePlanner.learn(from: child, at: record)
         let active = try located(record)
         switch active.record.state {
         case .terminating: try lifecycle.finishTermination(active)

@@ -16,6 +16,7 @@ final class CompiledProcess {
     var knownSharedJoins: [Int: Set<Int>] = [:]
     /// The comparison with the definition that its instances were last changed to, which is the same for all of them.
     var lastComparison: ModelComparison?
+    var sensitive = SensitivePlanCache()
     private var expressions: [TextID: FEELExpression] = [:]
     /// For each scope: the positions of the gateways and activities directly inside at which flows may wait for others.
     let joiningGateways: [Int: [Int]]
@@ -195,6 +196,8 @@ final class DefinitionCache {
     private var latest: [ProcessName: DefinitionRecord] = [:]
     /// Whether something was added since the last mark.
     private(set) var hasNewSinceMark = false
+    /// It rises with each deployed or deleted process, and each deployed file.
+    private(set) var generation = 0
 
     func mark() { hasNewSinceMark = false }
 
@@ -259,6 +262,11 @@ final class DefinitionCache {
     /// The open transaction has added or deleted definitions; a rollback also invalidates the cache.
     func forgetLatest() {
         latest.removeAll()
+        noteChange()
+    }
+
+    func noteChange() {
+        generation += 1
         hasNewSinceMark = true
     }
 

@@ -137,6 +137,8 @@ package struct EngineEnvironment: Sendable {
     package var traceSeed: String?
     /// For `thalweg test`: gets each failed expression with its whole text, also outside of instances.
     package var onFailedExpression: (@Sendable (FailedExpressionRecord, _ source: String) -> Void)?
+    /// False for `thalweg test`, whose author has written the values, and may have recorded masks.
+    package var hidesValues = true
     /// Whether the state has the tables of `Module.jobLimits`.
     var hasJobLimits = false
 

@@ -33,6 +33,7 @@ struct PartMemory {
     var expressions = Expressions.Memory()
     var conditions = Conditions.Memory()
     var dataTypes = DataTypes.Memory()
+    var sensitiveValues = SensitiveValues.Memory()
     var outputCollections = OutputCollections.Memory()
     var authorization = InstanceAuthorization.Memory()
 }

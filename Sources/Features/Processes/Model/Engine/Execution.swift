@@ -7,6 +7,8 @@ import Records
 final class InstanceContext {
     let record: ProcessInstanceRecord
     let process: CompiledProcess
+    /// Kept here by `SensitivePlanner`, because every write of a variable asks for it.
+    var sensitivePlan: SensitivePlan??
 
     init(record: ProcessInstanceRecord, process: CompiledProcess) {
         self.record = record
@@ -100,6 +102,7 @@ package final class Execution {
         try transaction.emit(event)
         contentBytes += event.contentBytes
         if Kind.self == DefinitionAdded.self || Kind.self == DefinitionDeleted.self { definitions.forgetLatest() }
+        if Kind.self == FileVersionAdded.self { definitions.noteChange() }
         if Kind.self == IncidentCreated.self || Kind.self == IncidentResolved.self { haveIncidentsChanged = true }
         if Kind.self == FileVersionAdded.self || Kind.self == DefinitionDeleted.self || Kind.self == SettingChanged.self
         {

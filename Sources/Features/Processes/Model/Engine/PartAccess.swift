@@ -160,6 +160,12 @@ extension UsesRunRetries { var runRetries: RunRetries { part() } }
 protocol UsesRuntimeInstructions: PartUser {}
 extension UsesRuntimeInstructions { var runtimeInstructions: RuntimeInstructions { part() } }
 
+protocol UsesSensitivePlanner: PartUser {}
+extension UsesSensitivePlanner { var sensitivePlanner: SensitivePlanner { part() } }
+
+protocol UsesSensitiveValues: PartUser {}
+extension UsesSensitiveValues { var sensitiveValues: SensitiveValues { part() } }
+
 protocol UsesServiceData: PartUser {}
 extension UsesServiceData { var serviceData: ServiceData { part() } }
 
@@ -223,7 +229,7 @@ extension Execution: UsesAdHocSubProcesses, UsesAddedGroups, UsesBatchOperations
     UsesRegionVariables,
     UsesRegions, UsesRemoteStarts, UsesRewinds, UsesRuleMigrations, UsesRunFailure, UsesRunRetries,
     UsesRuntimeInstructions,
-    UsesServiceData,
+    UsesSensitiveValues, UsesServiceData,
     UsesServiceNodes, UsesServiceSelector, UsesSharedSettings, UsesSignals, UsesSlots, UsesStartTriggers,
     UsesSuspensions, UsesTimers, UsesTransfers, UsesTriggers, UsesUndo, UsesUndoLog, UsesUserTasks, UsesVariableLocks,
     UsesVariables, UsesJobAdmission, UsesJobForwarding, UsesJobPolls, UsesJobTickets, UsesMessageLookups,

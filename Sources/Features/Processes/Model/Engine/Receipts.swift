@@ -196,11 +196,7 @@ struct Receipts: EnginePart, UsesDeployments, UsesJobs, UsesTransfers, UsesUserT
             case .active: return .pending(awaitedInstance: key)
             case .terminated: throw Rejection.terminated(key)
             case .completed:
-                variables = try self.variables.visibleVariables(
-                    chain: [key],
-                    instance: key,
-                    only: awaited.fetchVariables
-                )
+                variables = try self.variables.shownVariables(of: key, only: awaited.fetchVariables)
             // It has moved to the history.
             case nil: return .answered(.resultLost(key))
             }

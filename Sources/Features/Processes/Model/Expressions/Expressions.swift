@@ -15,6 +15,9 @@ final class VariableLookup: FEELScope {
     /// list in every turn.
     private(set) var known: [TextID: FEELValue]
     private(set) var failure: (any Error)?
+    /// For a client's own expression, which must not see what is hidden.
+    var isMasked = false
+    private(set) var hasReadHidden = false
 
     init(expressions: Expressions, chain: [Key], instance: Key, tenantID: String, overlay: [TextID: FEELValue]) {
         self.expressions = expressions
@@ -33,7 +36,9 @@ final class VariableLookup: FEELScope {
                     let value = try expressions.outputCollections.currentValue(of: found)
                 {
                     if name == ClusterVariableCache.name, try isInBundle() { break }
-                    let converted = try VariableConversion.value(of: value)
+                    let isHidden = found.hiddenValue != nil
+                    if isHidden { hasReadHidden = true }
+                    let converted = try VariableConversion.value(of: isHidden && isMasked ? found.shownValue : value)
                     known[TextID(name)] = converted
                     return converted
                 }
@@ -184,6 +189,7 @@ struct Expressions: EnginePart, EmitsEvents, UsesTransaction, UsesOutputCollecti
             tenantID: tenantID,
             overlay: Dictionary(overlay) { first, _ in first }
         )
+        lookup.isMasked = true
         let result: FEELResult
         do {
             result = try run(try FEELExpression(source), lookup)

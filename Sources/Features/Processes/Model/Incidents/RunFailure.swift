@@ -30,7 +30,7 @@ struct RunFailure: EnginePart, QueuesSteps, UsesCleanups, UsesVariables {
     fileprivate static func reason(of root: Key, in state: any GroupState) throws -> String? {
         guard try state.processInstance(root)?.state == .terminated,
             let stored = try state.variable(variable, scope: root, processInstance: root),
-            let error = (try? JSONParser.parse(stored.value))?.objectValue
+            let error = (try? JSONParser.parse(stored.shownValue))?.objectValue
         else { return nil }
         let parts = ["code", "message"].compactMap { error[$0]?.stringValue }.filter { !$0.isEmpty }
         return String(parts.joined(separator: ": ").unicodeScalars.prefix(500))

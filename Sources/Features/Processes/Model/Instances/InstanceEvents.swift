@@ -6,7 +6,9 @@ extension EngineEvents {
 
     static let runtimeInstructions: [any EventKind.Type] = [InstructionsGiven.self, InstructionsRemoved.self]
 
-    static let variables: [any EventKind.Type] = [VariableCreated.self, VariableUpdated.self]
+    static let variables: [any EventKind.Type] = [
+        VariableCreated.self, VariableUpdated.self, SensitivePlacesLearned.self,
+    ]
 
     static let incidents: [any EventKind.Type] = [IncidentCreated.self, IncidentResolved.self]
 }
@@ -78,7 +80,7 @@ package struct VariableCreated: InsertsRow {
     package var row: VariableRecord
     package init(_ row: VariableRecord) { self.row = row }
 
-    package var contentBytes: Int { row.name.utf8.count + row.value.count }
+    package var contentBytes: Int { row.name.utf8.count + row.shownValue.count + (row.hiddenValue?.utf8.count ?? 0) }
 }
 
 package struct VariableUpdated: EventKind, FieldCoded {
@@ -86,18 +88,21 @@ package struct VariableUpdated: EventKind, FieldCoded {
     package static let blank = Self()
 
     package var key = Key(0)
+    /// As it is shown, with its sensitive parts masked.
     package var value: [UInt8] = []
+    package var hiddenValue: String?
 
     package mutating func fields<Visitor: FieldVisitor>(_ visitor: inout Visitor) throws(Visitor.Failure) {
         try visitor.field("variableKey", &key)
         try visitor.text("value", &value)
+        try visitor.field("hiddenValue", &hiddenValue, since: 6)
     }
 
     package func apply(to state: any GroupState) throws {
-        try state.rows(VariableRecord.self).update(key) { $0.value = value }
+        try state.rows(VariableRecord.self).update(key) { ($0.shownValue, $0.hiddenValue) = (value, hiddenValue) }
     }
 
-    package var contentBytes: Int { value.count }
+    package var contentBytes: Int { value.count + (hiddenValue?.utf8.count ?? 0) }
 }
 
 package struct IncidentCreated: InsertsRow {

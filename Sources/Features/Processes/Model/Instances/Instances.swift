@@ -4,7 +4,8 @@ import Records
 /// Creates, cancels and deletes process instances, and sets their variables for clients.
 struct Instances: EnginePart, EmitsEvents, QueuesSteps, UsesTransaction, UsesDataTypes, UsesExpressions,
     UsesInstanceAuthorization, UsesLifecycle, UsesMappings, UsesModifications, UsesPlacements, UsesRuntimeInstructions,
-    UsesServiceNodes, UsesSlots, UsesSuspensions, UsesTriggers, UsesUndo, UsesUserTasks, UsesVariables
+    UsesServiceNodes, UsesSlots, UsesSuspensions, UsesTriggers, UsesUndo, UsesUserTasks, UsesVariables,
+    UsesSensitivePlanner, UsesSensitiveValues
 {
     let core: Core<Self>
 
@@ -35,6 +36,7 @@ struct Instances: EnginePart, EmitsEvents, QueuesSteps, UsesTransaction, UsesDat
         }
         let starts = placements.isEmpty ? [try startEvent(of: process)] : []
         try self.variables.checkNames(command.variables)
+        try sensitiveValues.refuseMasks(in: command.variables, of: process)
         if let businessID = command.businessID, replaced == nil { try checkIsFree(businessID, for: definition) }
         let variables: VariableDocument
         do {
@@ -159,7 +161,10 @@ struct Instances: EnginePart, EmitsEvents, QueuesSteps, UsesTransaction, UsesDat
     /// triggers may read its first variables.
     func beginInstance(_ record: ProcessInstanceRecord, process: CompiledProcess, flows: Int) throws -> ActiveElement {
         try layOut(process)
-        let record = try record.traced(seed: environment.traceSeed, in: transaction)
+        let record = try sensitivePlanner.informed(record, of: process).traced(
+            seed: environment.traceSeed,
+            in: transaction
+        )
         try emit(InstanceCreated(record))
         try slots.takeLocks(of: record)
         let isListenedTo = process.model.elements[0].listeners.contains { $0.event == .start }
@@ -302,6 +307,8 @@ struct Instances: EnginePart, EmitsEvents, QueuesSteps, UsesTransaction, UsesDat
         let instance = try instance(record.processInstanceKey)
         let restsWithInstance = record.kind == .userTask
         if restsWithInstance { try suspensions.checkIsRunning(instance) }
+        var command = command
+        command.variables = try sensitiveValues.unmasked(command.variables, at: record)
         try dataTypes.checkTypes(of: command.variables, at: record, isLocal: command.isLocal)
         if let task = try userTasks.taskListenedTo(at: record) {
             return try userTasks.setVariables(command, of: task, as: request)

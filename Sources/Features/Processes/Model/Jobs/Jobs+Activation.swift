@@ -129,7 +129,8 @@ extension Jobs {
     ) throws -> Answer.ActivatedJob {
         let definition = try process(record.definitionKey).definition
         let zoned = try expressions.addingScheduleZone(to: record.headers(of: job), of: job, in: record)
-        let headers = try jobBranches.adding(to: JobForwarding.headers(zoned, of: job), of: job)
+        let branched = try jobBranches.adding(to: JobForwarding.headers(zoned, of: job), of: job)
+        let headers = try sensitiveValues.adding(to: branched, of: job, variables: variables)
         return Answer.ActivatedJob(
             key: job.key,
             type: job.type,

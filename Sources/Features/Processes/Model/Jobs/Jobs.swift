@@ -6,7 +6,8 @@ import Records
 struct Jobs: EnginePart, EmitsEvents, UsesTransaction, UsesAdHocSubProcesses, UsesDataTypes, UsesErrors,
     UsesExecutionListeners, UsesExpressions, UsesIncidents, UsesLifecycle, UsesLinkedResources, UsesServiceData,
     UsesServiceNodes, UsesSuspensions, UsesTriggers, UsesUserTasks, UsesVariables, UsesJobAdmission, UsesJobTickets,
-    UsesJobBranches, UsesJobForwarding, UsesRunFailure, UsesJobAttempts, UsesHeldReports, UsesAwaitedWork
+    UsesJobBranches, UsesJobForwarding, UsesRunFailure, UsesJobAttempts, UsesHeldReports, UsesAwaitedWork,
+    UsesSensitiveValues
 {
     let core: Core<Self>
 
@@ -23,6 +24,9 @@ struct Jobs: EnginePart, EmitsEvents, UsesTransaction, UsesAdHocSubProcesses, Us
         }
         try self.variables.checkNames(variables)
         let active = try located(job.elementInstanceKey)
+        // A task list reads variables from searches, not from the job.
+        let isTask = active.element.kind == .userTask
+        let variables = isTask ? try sensitiveValues.unmasked(variables, at: active.record) : variables
         if active.instance.isSuspended, job.isAtWork {
             return try heldReports.keep(completionOf: job, variables: variables)
         }
@@ -37,7 +41,7 @@ struct Jobs: EnginePart, EmitsEvents, UsesTransaction, UsesAdHocSubProcesses, Us
         } else if active.record.kind == .adHocSubProcess {
             try adHocSubProcesses.go(on: active, with: Command.CompleteAdHocJob(key: key, variables: variables))
         } else {
-            if active.element.kind == .userTask { try userTasks.close(completed: job) }
+            if isTask { try userTasks.close(completed: job) }
             try lifecycle.complete(active, result: variables)
         }
         return .done
@@ -53,6 +57,7 @@ struct Jobs: EnginePart, EmitsEvents, UsesTransaction, UsesAdHocSubProcesses, Us
         try suspensions.checkIsRunning(active.instance)
         if try awaitedWork.ends(job) { return .done }
         var failure = failure
+        failure.errorMessage = try sensitiveValues.masked(failure.errorMessage, at: active.record)
         if let policy = try policy(of: job, in: active.instance.record) {
             failure = judged(failure, of: job, at: active, by: policy)
             if policy.isOfService {
@@ -116,6 +121,8 @@ struct Jobs: EnginePart, EmitsEvents, UsesTransaction, UsesAdHocSubProcesses, Us
         let active = try located(job.elementInstanceKey)
         try suspensions.checkIsRunning(active.instance)
         if try awaitedWork.ends(job) { return .done }
+        var error = error
+        error.errorMessage = try sensitiveValues.masked(error.errorMessage, at: active.record)
         job.mark = .errorThrown
         job.state = .canceled
         job.errorCode = error.errorCode

@@ -236,11 +236,7 @@ extension Lifecycle {
         let instance = active.instance.record
         try emit(InstanceEnded(key: instance.key, state: .completed, time: now))
         if let request = instance.awaitingRequest {
-            let variables = try self.variables.visibleVariables(
-                chain: [instance.key],
-                instance: instance.key,
-                only: instance.awaitedVariables
-            )
+            let variables = try self.variables.shownVariables(of: instance.key, only: instance.awaitedVariables)
             release(.answer(request, .instanceCreated(created(active.instance, variables: variables))))
         }
         try instanceEnded(instance)

@@ -71,7 +71,7 @@ extension Mappings {
             let value = try VariableConversion.value(of: json)
             earlier[input.name] = value
             guard try !accepts(value, as: input, of: process) else { continue }
-            faults.append(Self.fault(of: json, as: input, of: process))
+            faults.append(try fault(of: json, as: input, of: process))
         }
         guard faults.isEmpty else {
             throw StepFailure(type: .calledElement, message: faults.prefix(100).joined(separator: "\n"))
@@ -92,7 +92,7 @@ extension Mappings {
                 let value = try VariableConversion.value(of: json)
                 if value == .null, input.fallback != nil { continue }
                 if try !accepts(value, as: input, of: process) {
-                    found.append(Self.fault(of: json, as: input, of: process))
+                    found.append(try fault(of: json, as: input, of: process))
                 }
             } catch let failure as StepFailure {
                 found.append(failure.message)
@@ -106,8 +106,10 @@ extension Mappings {
         return names.filter { name in !inputs.contains { $0.hasSameBytes(as: name) } }
     }
 
-    private static func fault(of json: [UInt8], as input: ProcessInput, of process: CompiledProcess) -> String {
-        let got = json.elementsEqual("null".utf8) ? "missing" : String(decoding: json.prefix(100), as: UTF8.self)
+    private func fault(of json: [UInt8], as input: ProcessInput, of process: CompiledProcess) throws -> String {
+        let isHidden = try sensitiveValues.hides(input.name, in: process)
+        let given = isHidden ? ValueMask.text : String(decoding: json.prefix(100), as: UTF8.self)
+        let got = json.elementsEqual("null".utf8) ? "missing" : given
         return "The input '\(input.name)' of '\(process.model.id)' must be \(input.expectation), but is \(got)"
     }
 

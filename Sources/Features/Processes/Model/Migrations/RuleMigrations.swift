@@ -97,6 +97,7 @@ struct RuleMigrations: EnginePart, EmitsEvents, UsesTransaction, UsesBatchOperat
             return verdict
         }
         let facts = InstanceFacts(of: instance, in: authorization)
+        facts.maskVariables()
         for (place, rule) in migration.rules.enumerated() {
             let (value, warning) = try facts.evaluate(rule.condition)
             guard case .boolean(let holds) = value else {

@@ -118,7 +118,8 @@ extension ServiceNodes {
         binding.reason = "The broker is asked through a job of the type '\(type)'"
         binding.variables = VariableDocument([
             .init(name: "service", value: json(binding.service)), .init(name: "language", value: json(node.language)),
-            .init(name: "rule", value: json(node.rule)), .init(name: "parameters", value: binding.parameters),
+            .init(name: "rule", value: json(node.rule)),
+            .init(name: "parameters", value: VariableConversion.json(of: .context(search.parameters))),
         ])
         try record(binding)
         try schedule(now.later(by: node.brokerTimeout), for: search.active)

@@ -31,7 +31,7 @@ struct ServiceSearch {
 /// for a broker, a provider, or the resolution of an incident.
 struct ServiceNodes: EnginePart, EmitsEvents, QueuesSteps, CallsBehaviors, UsesDataTypes, UsesErrors, UsesExpressions,
     UsesIncidents, UsesInstances, UsesJobs, UsesLifecycle, UsesLoops, UsesMappings, UsesNodeOverrides, UsesServiceData,
-    UsesServiceSelector, UsesSuspensions, UsesTriggers, UsesUndo, UsesUndoLog, UsesVariables
+    UsesServiceSelector, UsesSuspensions, UsesTriggers, UsesUndo, UsesUndoLog, UsesVariables, UsesSensitiveValues
 {
     let core: Core<Self>
 
@@ -107,7 +107,7 @@ struct ServiceNodes: EnginePart, EmitsEvents, QueuesSteps, CallsBehaviors, UsesD
                 "The parameters must have at most \(Self.parameterBytes) bytes, not \(json.count). Pass less"
             throw StepFailure.service("BAD_RULE", message)
         }
-        search.binding.parameters = json
+        search.binding.parameters = try sensitiveValues.masked(json: json, at: search.active.record)
     }
 
     private func loopItem(of search: ServiceSearch) throws -> FEELValue {

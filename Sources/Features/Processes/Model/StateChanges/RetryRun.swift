@@ -62,7 +62,7 @@ private struct Move {
 struct RunRetries: EnginePart, QueuesSteps, UsesTransaction, UsesChangeChecks, UsesExpressions, UsesIncidentResolution,
     UsesInstanceAuthorization,
     UsesInstances, UsesJobAttempts, UsesLifecycle, UsesMappings, UsesModelChanges, UsesModifications, UsesPlacements,
-    UsesVariables
+    UsesVariables, UsesSensitiveValues
 {
     let core: Core<Self>
 
@@ -79,8 +79,9 @@ struct RunRetries: EnginePart, QueuesSteps, UsesTransaction, UsesChangeChecks, U
         for record in failed { try jobAttempts.checkOutcomeIsKnown(incident: record.incidentKey) }
         try authorization.authorizeMigration(of: run.key, to: target, [])
         try authorization.authorize(.repeatNode, on: run)
-        let inputs = try self.inputs(of: move, given: command.inputs)
-        let editors = try self.editors(giving: command.inputs, to: run)
+        let given = try sensitiveValues.unmasked(command.inputs, at: try located(run.key).record)
+        let inputs = try self.inputs(of: move, given: given)
+        let editors = try self.editors(giving: given, to: run)
         var options = ChangeOptions()
         (options.manner, options.accepted) = (.retry, command.accepted)
         options.provided = Set(inputs.entries.map(\.name))

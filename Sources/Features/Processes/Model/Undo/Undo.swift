@@ -97,7 +97,8 @@ struct Undo: EnginePart, EmitsEvents, QueuesSteps, UsesCompensations, UsesInstan
         }
         var caller = lifecycle.newElement(place, scope: host.key, instance: host.instance, consumedFlows: 0)
         caller.record.kind = host.model.elements[place].kind
-        let record = host.instance.record.child(newKey(), of: ended.definitionKey, calledBy: caller.key, at: now)
+        var record = host.instance.record.child(newKey(), of: ended.definitionKey, calledBy: caller.key, at: now)
+        record.sensitivePlaces = ended.sensitivePlaces
         try lifecycle.enterActivating(caller, waitsFor: record.key)
         try emit(ElementChanged(key: caller.key, state: .terminating))
         _ = try instances.beginInstance(record, process: try process(ended.definitionKey), flows: 0)

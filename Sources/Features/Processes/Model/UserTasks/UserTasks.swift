@@ -4,7 +4,7 @@ import FEEL
 
 /// Assigns, updates and completes user tasks, and asks their listeners.
 struct UserTasks: EnginePart, EmitsEvents, UsesTransaction, UsesDataTypes, UsesIncidents, UsesJobs, UsesLifecycle,
-    UsesSuspensions, UsesTriggers, UsesVariables
+    UsesSuspensions, UsesTriggers, UsesVariables, UsesSensitiveValues
 {
     let core: Core<Self>
 
@@ -192,7 +192,10 @@ struct UserTasks: EnginePart, EmitsEvents, UsesTransaction, UsesDataTypes, UsesI
         let task = try openTask(command.key)
         try checkExclusions(of: task)
         try variables.checkNames(command.variables)
-        try dataTypes.checkTypes(ofResult: command.variables, at: try located(task.elementInstanceKey))
+        let active = try located(task.elementInstanceKey)
+        var command = command
+        command.variables = try sensitiveValues.unmasked(command.variables, at: active.record)
+        try dataTypes.checkTypes(ofResult: command.variables, at: active)
         return try self.request(
             .completingListener,
             of: task,

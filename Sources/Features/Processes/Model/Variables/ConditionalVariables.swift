@@ -43,7 +43,7 @@ struct ConditionalVariables: EngineCommand, FieldCoded, Hashable {
                 let found = try scopes.compactMap {
                     try execution.state.variable(entry.name, scope: $0, processInstance: element.processInstanceKey)
                 }
-                guard (found.first?.value ?? []) == entry.value else {
+                guard (found.first?.shownValue ?? []) == entry.value else {
                     throw Rejection(
                         .invalidState,
                         "The variable '\(entry.name.prefix(100))' was changed meanwhile. Read it, and save again"

@@ -3,7 +3,9 @@ import FEEL
 import Records
 
 /// Runs the input and output mappings of elements.
-struct Mappings: EnginePart, UsesDataTypes, UsesExpressions, UsesTransaction, UsesUndoLog, UsesVariables {
+struct Mappings: EnginePart, UsesDataTypes, UsesExpressions, UsesTransaction, UsesUndoLog, UsesVariables,
+    UsesSensitiveValues
+{
     let core: Core<Self>
 
     /// Runs the input mappings: variables local to the element, in order, later sources see earlier targets. A nested

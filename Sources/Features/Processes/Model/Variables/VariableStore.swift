@@ -5,17 +5,23 @@ import Records
 /// The only part that emits variable events, so that every write is seen by type checks, snapshots and conditions.
 ///
 /// It does not look at locks, so only `Variables` uses it, and `RegionVariables` for a region that holds them.
-struct VariableStore: EnginePart, EmitsEvents, UsesConditions, UsesDataTypes, UsesRegionVariables, UsesUndoLog {
+struct VariableStore: EnginePart, EmitsEvents, UsesConditions, UsesDataTypes, UsesRegionVariables, UsesUndoLog,
+    UsesSensitiveValues
+{
     let core: Core<Self>
 
     /// Writes a variable exactly in a scope.
-    func setLocal(_ name: String, _ value: [UInt8], scope: Key, instance: Key) throws {
+    ///
+    /// - Parameter owner: the scope's element, if it may not be in the state yet.
+    func setLocal(_ name: String, _ value: [UInt8], scope: Key, instance: Key, owner: ElementInstanceRecord? = nil)
+        throws
+    {
         // The variables of a sub-process are checked when it starts, and when a client sets them.
         if scope == instance { try dataTypes.checkType(of: name, value, in: scope, instance: instance) }
         if let known = try state.variable(name, scope: scope, processInstance: instance) {
-            try update(known, value)
+            try update(known, value, owner: owner)
         } else {
-            try create(name, value, scope: scope, instance: instance)
+            try create(name, value, scope: scope, instance: instance, owner: owner)
         }
     }
 
@@ -44,24 +50,48 @@ struct VariableStore: EnginePart, EmitsEvents, UsesConditions, UsesDataTypes, Us
         try create(name, value, scope: instance, instance: instance)
     }
 
-    private func update(_ known: VariableRecord, _ value: [UInt8]) throws {
+    private func update(_ known: VariableRecord, _ value: [UInt8], owner: ElementInstanceRecord? = nil) throws {
         guard known.value != value else { return }
         try regionVariables.pinForSnapshots(known.name, scope: known.scopeKey, instance: known.processInstanceKey)
-        try emit(VariableUpdated(key: known.key, value: value))
+        let row = try holding(value, in: known, owner: owner)
+        try emit(VariableUpdated(key: row.key, value: row.shownValue, hiddenValue: row.hiddenValue))
         // A worker that returns 100 for 100.0 has changed nothing that a condition can see.
         guard !CanonicalJSON.areEqual(known.value, value) else { return }
         try conditions.note(.update, of: known.name, scope: known.scopeKey, instance: known.processInstanceKey)
     }
 
-    private func create(_ name: String, _ value: [UInt8], scope: Key, instance: Key) throws {
+    private func create(
+        _ name: String,
+        _ value: [UInt8],
+        scope: Key,
+        instance: Key,
+        owner: ElementInstanceRecord? = nil
+    ) throws {
         try regionVariables.pinForSnapshots(name, scope: scope, instance: instance)
-        try emitCreated(name, value, scope: scope, instance: instance)
+        try emitCreated(name, value, scope: scope, instance: instance, owner: owner)
         try conditions.note(.create, of: name, scope: scope, instance: instance)
     }
 
-    private func emitCreated(_ name: String, _ value: [UInt8], scope: Key, instance: Key) throws {
-        let row = VariableRecord(key: newKey(), scopeKey: scope, processInstanceKey: instance, name: name, value: value)
-        try emit(VariableCreated(row))
+    private func emitCreated(
+        _ name: String,
+        _ value: [UInt8],
+        scope: Key,
+        instance: Key,
+        owner: ElementInstanceRecord? = nil
+    ) throws {
+        let row = VariableRecord(key: newKey(), scopeKey: scope, processInstanceKey: instance, name: name)
+        try emit(VariableCreated(try holding(value, in: row, owner: owner)))
+    }
+
+    private func holding(_ value: [UInt8], in row: VariableRecord, owner: ElementInstanceRecord?) throws
+        -> VariableRecord
+    {
+        var row = row
+        row.value = value
+        if let shown = try sensitiveValues.shown(row, owner: owner) {
+            (row.shownValue, row.hiddenValue) = (shown, String(decoding: value, as: UTF8.self))
+        }
+        return row
     }
 
     /// Removes a variable that an aborted region created.
@@ -84,14 +114,21 @@ struct VariableStore: EnginePart, EmitsEvents, UsesConditions, UsesDataTypes, Us
 
     /// Creates variables in a new scope that is known to be empty.
     func createAll(_ document: VariableDocument, scope: Key, instance: Key) throws {
+        try sensitiveValues.expect(document, instance: instance)
         for entry in document.entries { try create(entry.name, entry.value, scope: scope, instance: instance) }
     }
 
-    func setAllLocal(_ document: VariableDocument, scope: Key, instance: Key) throws {
-        for entry in document.entries { try setLocal(entry.name, entry.value, scope: scope, instance: instance) }
+    func setAllLocal(_ document: VariableDocument, scope: Key, instance: Key, owner: ElementInstanceRecord? = nil)
+        throws
+    {
+        try sensitiveValues.expect(document, instance: instance)
+        for entry in document.entries {
+            try setLocal(entry.name, entry.value, scope: scope, instance: instance, owner: owner)
+        }
     }
 
     func propagateAll(_ document: VariableDocument, chain: ArraySlice<Key>, instance: Key) throws {
+        try sensitiveValues.expect(document, instance: instance)
         for entry in document.entries { try propagate(entry.name, entry.value, chain: chain, instance: instance) }
     }
 }

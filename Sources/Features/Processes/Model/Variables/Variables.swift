@@ -6,7 +6,9 @@ package import StateMachine
 
 /// Reads variables, and is the only way for the rest of the engine to write them. Each kind of writer has an entry,
 /// which applies its access list and locks; `VariableStore` then checks the types.
-struct Variables: EnginePart, UsesDataTypes, UsesOutputCollections, UsesRegions, UsesServiceData, UsesVariableStore {
+struct Variables: EnginePart, UsesDataTypes, UsesOutputCollections, UsesRegions, UsesServiceData, UsesVariableStore,
+    UsesSensitiveValues
+{
     let core: Core<Self>
 
     /// Writes for a client: exactly at an element instance, or where the variables are seen from it.
@@ -14,7 +16,7 @@ struct Variables: EnginePart, UsesDataTypes, UsesOutputCollections, UsesRegions,
     /// - Throws: a rejection if a region has locked one of them.
     func setForClient(_ document: VariableDocument, at record: ElementInstanceRecord, isLocal: Bool) throws {
         try regions.checkUnlocked(document.entries.map(\.name), at: record, isLocal: isLocal)
-        let instance = record.processInstanceKey
+        let (instance, document) = (record.processInstanceKey, try sensitiveValues.unmasked(document, at: record))
         if isLocal { return try variableStore.setAllLocal(document, scope: record.key, instance: instance) }
         try variableStore.propagateAll(document, chain: try scopeChain(record)[...], instance: instance)
     }
@@ -68,11 +70,11 @@ struct Variables: EnginePart, UsesDataTypes, UsesOutputCollections, UsesRegions,
 
     /// Writes an element's own variable, which takes no lock.
     func setLocal(_ name: String, _ value: [UInt8], of owner: ActiveElement) throws {
-        try variableStore.setLocal(name, value, scope: owner.key, instance: owner.instance.key)
+        try variableStore.setLocal(name, value, scope: owner.key, instance: owner.instance.key, owner: owner.record)
     }
 
     func setAllLocal(_ document: VariableDocument, of owner: ActiveElement) throws {
-        try variableStore.setAllLocal(document, scope: owner.key, instance: owner.instance.key)
+        try variableStore.setAllLocal(document, scope: owner.key, instance: owner.instance.key, owner: owner.record)
     }
 
     /// The same for an owner that is known by its key. It must be inside the process, whose variables may be locked.
@@ -113,6 +115,18 @@ struct Variables: EnginePart, UsesDataTypes, UsesOutputCollections, UsesRegions,
             }
         }
         return VariableDocument(entries)
+    }
+
+    /// The variables of an instance's own scope, as clients see them.
+    func shownVariables(of instance: Key, only names: [String]) throws -> VariableDocument {
+        var document = try visibleVariables(chain: [instance], instance: instance, only: names)
+        for row in try state.variables(scope: instance, processInstance: instance) where row.hiddenValue != nil {
+            guard let place = document.entries.firstIndex(where: { $0.name.hasSameBytes(as: row.name) }) else {
+                continue
+            }
+            document.entries[place].value = row.shownValue
+        }
+        return document
     }
 
     /// The value of the nearest variable with this name; nil if there is none.

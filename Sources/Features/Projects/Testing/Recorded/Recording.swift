@@ -56,6 +56,10 @@ package struct Recording {
             JSONFields(texts: ["element": $0.detail("elementId"), "message": $0.detail("errorType")]).value
         }
         expect["incident"] = stops.isEmpty ? nil : .array(stops)
+        for member in variables.members where Self.hasMask(member.value) { variables.remove(member.key) }
+        if history.events.contains(where: { Self.isWrite($0) && Self.hasMask($0.member("data") ?? .null) }) {
+            warn("Sensitive values were recorded as ***. Put made-up values in their place where the test needs them.")
+        }
         (expect["variables"], expect["path"]) = (variables.isEmpty ? nil : .object(variables), .array(path))
         var waiting = JSONFields()
         for name in unanswered.union(open.filter { $0.value.contains { jobs[$0] != nil } }.keys).sorted() {
@@ -71,6 +75,8 @@ package struct Recording {
         (test["steps"], test["expect"]) = (steps.isEmpty ? nil : .array(steps), expect.value)
         return test.value
     }
+
+    private static func hasMask(_ value: JSONValue) -> Bool { value.serialized().firstRange(of: "***".utf8) != nil }
 
     private mutating func read(at place: Int) {
         let event = history.events[place]

@@ -6,7 +6,7 @@ import { h } from '../element.mjs';
 import { askLoaded } from '../forms.mjs';
 import { spread, typedJSON, typedValue } from '../json.mjs';
 import { button, card, field, nothing } from '../parts.mjs';
-import { mayOnInstances } from '../rights.mjs';
+import { may, mayOnInstances } from '../rights.mjs';
 import { t } from '../text.mjs';
 
 const shortLength = 80;
@@ -80,12 +80,26 @@ function edit(console, { processInstanceKey }, scopeKey, name) {
     return askLoaded(console, load, seen => editForm(console, place, name, seen));
 }
 
+function reveal(console, { name, variableKey }) {
+    return askLoaded(
+        console,
+        () => command('POST', `/thalweg/v1/variables/${variableKey}/reveal`),
+        ({ value }) => ({
+            title: name,
+            confirm: t('close'),
+            text: h('code', null, shortened(value, shownLength)),
+            send: async () => {},
+        }),
+    );
+}
+
 /** The variables of an instance, or those that are local to the chosen element. */
 export function variables(console, { instance, variables, scope, element }) {
     // Until the answer has come, these are the variables of what was chosen before.
     const isCurrent = element === console.route.query.element;
     const isOpen =
         isCurrent && !instance.endDate && scope && mayOnInstances(console, 'UPDATE', instance.processDefinitionId);
+    const mayReveal = may(console, 'PROCESS_DEFINITION REVEAL_VARIABLE', instance.processDefinitionId);
     const items = variables?.items ?? [];
     return card(
         t('variables.title'),
@@ -103,6 +117,9 @@ export function variables(console, { instance, variables, scope, element }) {
                               'dd',
                               null,
                               h('div', null, shownValue(variable)),
+                              mayReveal &&
+                                  variable.value.includes('***') &&
+                                  button(t('variables.reveal'), () => reveal(console, variable), { kind: 'plain' }),
                               isOpen &&
                                   button(t('edit'), () => edit(console, instance, scope, variable.name), {
                                       kind: 'plain',

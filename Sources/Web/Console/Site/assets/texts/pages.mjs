@@ -204,6 +204,7 @@ export const pageTexts = {
     'history.title': ['History', 'Was geschah'],
     'history.none': ['Nothing yet.', 'Noch nichts.'],
     'variables.edit': ['Edit {name}', '{name} ändern'],
+    'variables.reveal': ['Reveal', 'Aufdecken'],
     'page.refused': ['You have no permission for this page', 'Diese Seite ist nicht für Sie'],
     tabs: ['Parts of this page', 'Teile dieser Seite'],
     remove: ['Remove', 'Entfernen'],

@@ -1,0 +1,215 @@
+"""Sensitive values reach workers, and no reader. Each kind of value has its own marker."""
+
+import json
+import re
+import threading
+import unittest
+from http.server import BaseHTTPRequestHandler, HTTPServer
+
+import pyarrow.parquet
+from ceremonies import Ceremonies, flows, process
+from harness import PROJECT, Api, wait_for
+
+OWN = "/thalweg/v1"
+GUIDE = re.search(r"```yaml\n(name: payout.*?)```", (PROJECT / "docs/guides/privacy.md").read_text(), re.DOTALL)[1]
+TOKEN = "token-7f3a9c2e51b8"
+SEARCHES = ["/v2/variables", "/v2/jobs", "/v2/incidents", "/v2/audit-logs", f"{OWN}/job-logs", f"{OWN}/failed-expressions"]
+DECISION = """<definitions xmlns="https://www.omg.org/spec/DMN/20191111/MODEL/" id="bands" name="bands" namespace="t">
+<decision id="band" name="band"><decisionTable><input id="yearly"><inputExpression><text>salary * 12</text></inputExpression></input>
+<output id="out" name="band"/><rule id="any"><inputEntry><text>-</text></inputEntry><outputEntry><text>"high"</text></outputEntry></rule>
+</decisionTable></decision></definitions>"""
+
+
+class Login(BaseHTTPRequestHandler):
+    """Gives a token for a POST, and repeats the header of a GET."""
+
+    def do_POST(self):
+        self.rfile.read(int(self.headers["Content-Length"]))
+        self.answer({"token": TOKEN, "expires": 3600})
+
+    def do_GET(self):
+        self.server.seen.append(self.headers["Authorization"])
+        self.answer({"greeting": f"hello, {TOKEN}!"})
+
+    def answer(self, value):
+        body = json.dumps(value).encode()
+        self.send_response(200)
+        self.send_header("Content-Type", "application/json")
+        self.send_header("Content-Length", str(len(body)))
+        self.end_headers()
+        self.wfile.write(body)
+
+    def log_message(self, *_):
+        pass
+
+
+class SensitiveValues(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.site = Ceremonies(cls.addClassCleanup, nodes=1, options=["--lake", "lake", "--lake-every", "1s"], runner=True)
+        cls.api = cls.site.api
+
+    def start(self, name, **variables):
+        return self.api.call("POST", "/v2/process-instances", {"processDefinitionId": name, "variables": variables})["processInstanceKey"]
+
+    def job(self, kind):
+        body = {"type": kind, "timeout": 60_000, "maxJobsToActivate": 1, "requestTimeout": -1}
+        return wait_for(kind, lambda: self.api.call("POST", "/v2/jobs/activation", body)["jobs"])[0]
+
+    def work(self, kind, **results):
+        job = self.job(kind)
+        self.api.call("POST", f"/v2/jobs/{job['jobKey']}/completion", {"variables": results})
+        return job["variables"]
+
+    def shown(self, key):
+        return {row["name"]: json.loads(row["value"]) for row in self.api.search("/v2/variables", scopeKey=key)}
+
+    def whole(self, key, name):
+        [row] = self.api.search("/v2/variables", scopeKey=key, name=name)
+        return json.loads(self.api.call("POST", f"{OWN}/variables/{row['variableKey']}/reveal")["value"])
+
+    def assert_hidden(self, *markers, control):
+        """The control is an ordinary value of the same run, which shows that each place was read."""
+        events, page = [], {"cursor": "earliest"}
+        while (page := self.api.call("POST", f"{OWN}/events/read", {"after": page["cursor"], "limit": 1000}))["items"]:
+            events += page["items"]
+
+        def lake():
+            text = str([pyarrow.parquet.read_table(file).to_pylist() for file in self.site.root.glob("**/lake/[ev]*/*=*/*.parquet")])
+            return control in text and text
+
+        searches = [self.api.call("POST", f"{path}/search", {"page": {"limit": 1000}}) for path in SEARCHES]
+        for place, text in [("events", str(events)), ("searches", str(searches)), ("lake", wait_for("the lake", lake))]:
+            self.assertIn(control, text, place)
+            for marker in markers:
+                self.assertEqual(re.findall(f".{{0,200}}{marker}", text), [], place)
+
+    def test_a_login_needs_no_declaration(self):
+        server = HTTPServer(("127.0.0.1", 0), Login)
+        server.seen = []
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+        self.addCleanup(server.server_close)
+        self.addCleanup(server.shutdown)
+        url = f"http://127.0.0.1:{server.server_port}/"
+        text = f"""
+name: fetch
+inputs: {{user: string, word: string}}
+steps:
+  - {{id: login, http: {{url: "{url}", method: POST, body: {{user: =user, password: =word}}}}}}
+  - {{id: header, set: "Bearer ${{{{ login.body.token }}}}"}}
+  - {{id: get, http: {{url: "{url}", headers: {{Authorization: =header}}}}}}
+  - {{id: say, shell: [echo, spoken, =login.body.token, =word]}}
+outputs: {{expires: =login.body.expires, greeting: =get.body.greeting}}
+"""
+        run = self.site.run_bundle(text, user="ada-the-user", word="open-sesame-1")
+        key = run["processInstanceKey"]
+        self.assertEqual(server.seen, [f"Bearer {TOKEN}"])
+        self.assertEqual(run["outputs"], {"expires": 3600, "greeting": "hello, ***!"})
+        self.assertIn("spoken *** ***", self.site.cli("logs", key).stdout)
+        self.assertEqual(json.loads(self.site.cli("variables", "reveal", key, "word").stdout), "open-sesame-1")
+        recorded = self.site.cli("test", "record", key)
+        self.assertNotIn(TOKEN, recorded.stdout)
+        self.assertIn("recorded as ***", recorded.stdout + recorded.stderr)
+        self.assert_hidden(TOKEN, "open-sesame-1", control="ada-the-user")
+
+    def test_declared_values_reach_workers_and_no_filter(self):
+        self.api.deploy({"payout.bundle.yaml": GUIDE})
+        customer = {"name": "Grace-the-payee", "iban": "DE02120300000000202051"}
+        key = self.start("payout", pin="x7q1", customer=customer)
+        self.assertEqual(self.work("log-in", token="short-t0k", scope="all"), {"pin": "x7q1"})
+        job = self.job("pay")
+        self.assertEqual(job["variables"], {"token": "short-t0k", "to": customer})
+        self.api.call("POST", f"/v2/jobs/{job['jobKey']}/failure", {"retries": 0, "errorMessage": f"no account {customer['iban']} here"})
+        self.assertEqual(self.api.search("/v2/incidents", processInstanceKey=key)[0]["errorMessage"], "no account *** here")
+        expected = {"pin": "***", "customer": customer | {"iban": "***"}, "login": {"token": "***", "scope": "all"}}
+        self.assertEqual(self.shown(key), expected)
+        for value, count in [('"x7q1"', 0), ({"$like": "*x7*"}, 0), ('"***"', 1)]:
+            found = self.api.search("/v2/process-instances", processInstanceKey=key, variables=[{"name": "pin", "value": value}])
+            self.assertEqual(len(found), count, value)
+        self.assertEqual(self.api.send("POST", "/v2/variables/search", {"filter": {"hiddenValue": '"x7q1"'}})[0], 400)
+        self.assertEqual(self.api.call("POST", "/v2/expression/evaluation", {"expression": "=pin", "scopeKey": key})["result"], "***")
+        self.api.call("POST", f"{OWN}/process-instances/{key}/rerun", {"variables": {"customer": expected["customer"] | {"name": "Other"}}})
+        self.assertEqual(self.work("log-in", token="short-t0k"), {"pin": "x7q1"})
+        self.assertEqual(self.work("pay")["to"], customer | {"name": "Other"})
+        self.assert_hidden("x7q1", "short-t0k", customer["iban"], control="Grace-the-payee")
+
+    def test_values_are_followed_through_loops_calls_and_decisions(self):
+        files = {
+            "bands.dmn": DECISION,
+            "mint.bundle.yaml": "{name: mint, sensitive: [made.key], steps: [{id: made, job: mint}], outputs: {key: =made.key}}",
+            "use.bundle.yaml": "{name: use, inputs: {code: string}, steps: [{job: use, with: {password: =code}}]}",
+            "outer.bundle.yaml": """
+name: outer
+inputs: {staff: list, door: string}
+sensitive: [staff.salary]
+steps:
+  - {id: minted, call: mint}
+  - {id: copy, set: =minted.key}
+  - {call: use, with: {code: =door}}
+  - {id: bands, each: staff, collect: "{band: band, twice: item.salary * 2}", steps: [{id: band, decide: {decision: band, with: {salary: =item.salary}}}]}
+  - {job: rest}
+""",
+        }
+        self.api.deploy(files)
+        key = self.start("outer", staff=[{"name": "Linus-the-clerk", "salary": 731.25}], door="d00r")
+        self.work("mint", key="k3y!")
+        self.assertEqual(self.work("use"), {"password": "d00r"})
+        self.work("rest")
+        shown = self.shown(key)
+        self.assertEqual((shown["copy"], shown["door"], shown["bands"]), ("***", "***", [{"band": "high", "twice": "***"}]))
+        self.assertEqual(self.whole(key, "bands"), [{"band": "high", "twice": 1462.5}])
+        [decision] = self.api.search("/v2/decision-instances", processInstanceKey=key)
+        details = self.api.call("GET", f"/v2/decision-instances/{decision['decisionEvaluationInstanceKey']}")
+        self.assertEqual((details["evaluatedInputs"][0]["inputValue"], details["result"]), ('"***"', '"high"'))
+        self.assert_hidden("k3y!", "d00r", r"731\.25", r"1462\.5", control="Linus-the-clerk")
+
+    def test_no_editor_or_form_saves_the_mask(self):
+        fields = {"owner": {"type": "string"}, "pin": {"type": "integer", "sensitive": True}, "word": {"type": "string", "format": "password"}}
+        schema = {"type": "object", "properties": fields, "required": list(fields)}
+        task = '<userTask id="check"><extensionElements><zeebe:userTask/></extensionElements><dataOutputAssociation><targetRef>card</targetRef></dataOutputAssociation></userTask>'
+        inside = '<dataObject id="card" itemSubjectRef="item"/>' + task + flows("start", "check", "end")
+        model = process("cards", inside, '<thalweg:sensitive variables="codes"/>', '<itemDefinition id="item" structureRef="card"/>')
+        self.api.deploy({"card.schema.json": json.dumps(schema), "cards.bpmn": model})
+        key = self.start("cards", card={"owner": "Ann", "pin": 4711, "word": "first-w0rd"}, codes=["a1", "b2"])
+
+        def save(**variables):
+            return self.api.send("PUT", f"/v2/element-instances/{key}/variables", {"variables": variables})[0]
+
+        self.assertEqual(save(card=self.shown(key)["card"] | {"owner": "Bea"}, codes=["***", "***", "c3"]), 204)
+        self.assertEqual((save(codes=["***"]), save(card={"owner": "Bea", "pin": "***", "word": "***x"})), (400, 400))
+        self.assertEqual(self.whole(key, "codes"), ["a1", "b2", "c3"])
+        self.assertEqual(self.api.send("POST", "/v2/process-instances", {"processDefinitionId": "cards", "variables": {"codes": ["***"]}})[0], 400)
+        path = f"{OWN}/inbox/tasks/{self.api.search('/v2/user-tasks', processInstanceKey=key)[0]['userTaskKey']}"
+        self.api.call("POST", f"{path}/completion", {"values": {"card": {"owner": "Cleo-the-owner", "word": "second-w0rd"}}})
+        self.assertEqual(self.whole(key, "card"), {"owner": "Cleo-the-owner", "pin": 4711, "word": "second-w0rd"})
+        result = str(self.api.call("GET", f"{path}/summary"))
+        self.assertIn("Cleo-the-owner", result)
+        self.assertNotIn("second-w0rd", result)
+
+    def test_revealing_needs_its_permission_and_is_audited(self):
+        self.api.deploy({"kept.bundle.yaml": "{name: kept, inputs: {pin: {sensitive: true}}, steps: [{id: copy, set: =pin}]}"})
+        body = {"processDefinitionId": "kept", "variables": {"pin": 1234}, "awaitCompletion": True}
+        run = self.api.call("POST", "/v2/process-instances", body)
+        self.assertEqual(run["variables"], {"pin": "***", "copy": "***"})
+        variable = self.api.search("/v2/variables", scopeKey=run["processInstanceKey"], name="pin")[0]["variableKey"]
+        self.api.call("POST", "/v2/users", {"username": "otto"})
+        self.api.call("PUT", "/v2/roles/operator/users/otto")
+        otto = Api(self.api.url)
+        otto.authorization = "Bearer " + self.api.call("POST", f"{OWN}/tokens", {"username": "otto"})["token"]
+        grant = {"ownerType": "USER", "ownerId": "otto", "resourceType": "PROCESS_DEFINITION", "permissionTypes": ["REVEAL_VARIABLE"]}
+        self.api.call("POST", "/v2/authorizations", grant | {"resourceId": "another"})
+        self.assertEqual(otto.send("POST", f"{OWN}/variables/{variable}/reveal")[0], 403)
+        self.api.call("POST", "/v2/authorizations", grant | {"resourceId": "kept"})
+        wait_for("the grant", lambda: otto.send("POST", f"{OWN}/variables/{variable}/reveal") == (200, {"name": "pin", "value": "1234"}))
+        [entry] = wait_for("the entry", lambda: self.api.search("/v2/audit-logs", actorId="otto", entityKey=variable, result="SUCCESS"))
+        self.assertEqual(entry["entityDescription"], "pin")
+
+    def test_a_misspelt_declaration_is_refused(self):
+        (self.site.root / "typo.bundle.yaml").write_text(GUIDE.replace("login.token]", "logn.token]"))
+        result = self.site.cli("deploy", "typo.bundle.yaml", check=False)
+        self.assertNotEqual(result.returncode, 0)
+        self.assertIn("'logn.token' is no input", result.stdout + result.stderr)
+
+
+if __name__ == "__main__":
+    unittest.main()
