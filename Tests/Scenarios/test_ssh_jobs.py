@@ -54,7 +54,8 @@ class SSHJobs(unittest.TestCase):
         wait_for("the end of the command", lambda: not any(map(is_running, pids)))
 
     def cut_connections(self):
-        for session in children(self.server.process.pid):
+        """Each login has a monitor, whose child holds the connection."""
+        for session in [pid for monitor in children(self.server.process.pid) for pid in children(monitor)]:
             with suppress(ProcessLookupError):
                 os.kill(session, signal.SIGKILL)
 

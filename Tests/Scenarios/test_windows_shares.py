@@ -86,7 +86,7 @@ class SMB(EveryProtocol, Interruptions, Case):
 
     def test_another_spelling_is_the_same_file(self):
         self.server.put("case/a.csv", b"first")
-        schedule = self.watch("case", path="CASE", pattern="*.CSV", stableFor="PT0S")
+        schedule = self.watch("case", path="CASE", pattern="*.CSV")
         arrivals(remote.thalweg, schedule, 1)
         self.job("move", "case\\a.csv", to="case/A.csv", overwrite=True)
         self.server.put("case/z.csv", b"last")
