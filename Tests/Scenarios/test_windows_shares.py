@@ -49,6 +49,10 @@ class SMB(EveryProtocol, Interruptions, Case):
     kind = (Samba,)
     odd_name = " -Müller & 'Söhne' 100%41;type=a #@.csv"
 
+    @long
+    def test_a_temporary_name_can_be_chosen(self):
+        super().test_a_temporary_name_can_be_chosen()
+
     @contextmanager
     def writing(self, path, content):
         """Like Explorer, it has the file open while that already has its final size."""

@@ -14,7 +14,8 @@ from contextlib import ExitStack, suppress
 from importlib import import_module
 from pathlib import Path
 
-sys.path.append(str(Path(__file__).resolve().parents[2] / "Tests/Scenarios"))
+# This folder has a databases.py too.
+sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "Tests/Scenarios"))
 harness, servers, jobs = map(import_module, ("harness", "file_servers", "database_jobs"))
 
 

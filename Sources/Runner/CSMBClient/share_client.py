@@ -280,6 +280,14 @@ class Share:
 
     # Requests
 
+    def perform(self, action: str, paths: list[Names]) -> object:
+        try:
+            return getattr(self, f"do_{action}")(*paths)
+        except Failure as failure:
+            if failure.code == "NOT_FOUND":
+                self.confirm_absence(paths[-1], is_folder=action == "list")
+            raise
+
     def do_stat(self, path: Names) -> object:
         facts = self.facts(path)
         if facts is None:
@@ -287,13 +295,8 @@ class Share:
         return facts
 
     def do_list(self, path: Names) -> object:
-        try:
-            files = (pair for pair in self.entries(path) if not pair[1].attributes & FOLDER_ATTRIBUTE)
-            return [{"name": name, "size": entry.size, "modified": entry.modified[0]} for name, entry in files]
-        except Failure as failure:
-            if failure.code == "NOT_FOUND":
-                self.confirm_absence(path, is_folder=True)
-            raise
+        files = (pair for pair in self.entries(path) if not pair[1].attributes & FOLDER_ATTRIBUTE)
+        return [{"name": name, "size": entry.size, "modified": entry.modified[0]} for name, entry in files]
 
     def do_probe(self, path: Names) -> None:
         with self.opened(path, os.O_RDONLY):
@@ -354,7 +357,7 @@ def main() -> None:
         request = channel.request()
         try:
             share = share or Share(login, channel)
-            channel.reply({"result": getattr(share, f"do_{request['action']}")(*request["paths"])})
+            channel.reply({"result": share.perform(request["action"], request["paths"])})
         except Failure as failure:
             channel.reply({"code": failure.code, "reason": str(failure), "isLost": failure.is_lost or not share})
 
