@@ -2,6 +2,7 @@
 
 import json
 import random
+import re
 import subprocess
 import time
 
@@ -133,6 +134,20 @@ class OpenPGP(FileCase):
         self.refuses("^UNTRUSTED.*is not signed", "verify", self.gpg("--store", input=CONTENT))
         self.refuses("^BAD_CONTENT.*is encrypted", "verify", self.message("bank"))
 
+    def test_a_signature_of_an_expired_or_revoked_key_does_not_count(self):
+        unlock = ["--passphrase", ""]
+        for name, life in (("past", "1d"), ("lost", "never")):
+            user = f"<{name}@example.com>"
+            self.gpg(*unlock, "--quick-generate-key", user, "ed25519", "sign", life, age=9 * DAY)
+            message = self.gpg("--local-user", user, "--sign", age=9 * DAY - 3_600, input=b"pay")
+            if name == "lost":
+                (revocation,) = (each for each in (self.thalweg.root / "gnupg").rglob("*.rev") if user in each.read_text())
+                self.gpg("--import", input=revocation.read_bytes().replace(b":-----BEGIN", b"-----BEGIN"))
+            (self.thalweg.root / f"{name}.pub").write_bytes(self.gpg("--armor", "--export", user))
+            self.connect("gone", [name])
+            self.refuses("^UNTRUSTED.*expired or is revoked", "verify", message, connection="gone")
+        self.thalweg.cli("connections", "delete", "gone")
+
     def test_a_bundle_has_its_files_as_objects(self):
         self.connect("self", ["we"], ["we"])
         steps = [
@@ -159,7 +174,7 @@ class OpenPGP(FileCase):
     def test_an_alarm_comes_before_a_key_expires(self):
         def alarms():
             found = self.thalweg.api.call("GET", "/thalweg/v1/alarms")["items"]
-            return {each["id"]: each for each in found if each["id"].startswith("key-expiry") and "locked" not in each["id"]}
+            return {each["id"]: each for each in found if re.match("key-expiry:(?!.*(locked|gone))", each["id"])}
 
         soon, old = self.make_key("soon", 20), self.make_key("old", -1)
         self.connect("partner", ["bank", "soon"], ["we"])

@@ -27,14 +27,11 @@ struct GnuPG {
         "--batch", "--no-tty", "--no-options", "--disable-dirmngr", "--no-auto-key-locate", "--no-auto-key-retrieve",
         "--no-auto-key-import", "--no-random-seed-file", "--trust-model", "always", "--pinentry-mode", "loopback",
     ]
-    /// The passphrase lies beside the key, so the agent need not spend time on protecting that again.
-    private static let agentOptions = "disable-scdaemon\ns2k-count 65536\n"
     /// The agent's sockets are in the home, and the path of a socket has at most 107 bytes.
     private static let longestParent = 60
     private static let reportBytes = 1 << 20
 
     private let home: String
-    private let hasAgent: Bool
     private let check: () throws -> Void
 
     /// - Parameters:
@@ -51,9 +48,9 @@ struct GnuPG {
         let isTooLong = SystemText.environment("TMPDIR")?.utf8.count ?? 0 > longestParent
         let folder = try RunnerFolder(in: isTooLong ? "/tmp" : nil)
         defer { folder.remove() }
-        let gpg = GnuPG(home: folder.home, hasAgent: usesSecrets, check: check)
+        let gpg = GnuPG(home: folder.home, check: check)
         defer { if usesSecrets { gpg.stopAgent() } }
-        _ = try gpg.file("gpg-agent.conf", agentOptions.utf8)
+        if usesSecrets { try gpg.startAgent() }
         return try body(gpg)
     }
 
@@ -67,7 +64,10 @@ struct GnuPG {
     func keys(in text: String) throws -> [PGPKey] {
         let listing = try ScratchFile()
         defer { withExtendedLifetime(listing) {} }
-        _ = try run(["--with-colons", "--show-keys"], input: Self.source(text), output: listing)
+        // Under the model `always`, GnuPG makes no trust database, and then misses it for a key that has expired.
+        let options = ["--trust-model", "pgp", "--with-colons", "--show-keys"]
+        // A part of the list would leave recipients out.
+        guard try run(options, input: Self.source(text), output: listing).isSuccess else { return [] }
         return PGPKey.all(in: Files.text(Self.path(of: listing.file)) ?? "")
     }
 
@@ -79,7 +79,7 @@ struct GnuPG {
 
     func run(_ arguments: [String], input: FileSource, output: ScratchFile? = nil) throws -> Report {
         let (status, errors) = (try file("status", []), try file("errors", []))
-        let own = ["--homedir", home, "--status-file", status, "--output", "-"] + (hasAgent ? [] : ["--no-autostart"])
+        let own = ["--homedir", home, "--status-file", status, "--output", "-", "--no-autostart"]
         let process = try ChildProcess(
             [Self.programs + "gpg"] + Self.options + own + arguments,
             input: .file(Self.path(of: input.file)),
@@ -118,14 +118,28 @@ struct GnuPG {
         return try file.source()
     }
 
-    /// It would also end by itself once its home is gone, but may have sockets below /run/user.
+    /// - Returns: whether it has succeeded, and what it has printed.
+    private func tool(_ name: String, _ arguments: [String]) throws -> (isSuccess: Bool, text: String) {
+        let log = try file("\(name).log", [])
+        let process = try ChildProcess([Self.programs + name, "--homedir", home] + arguments, errors: log)
+        return (process.waitForEnd(seconds: 30) == .exited(0), Files.text(log) ?? "")
+    }
+
+    private func startAgent() throws {
+        // The passphrase lies beside the key, so the agent need not spend time on protecting that again.
+        let (isSuccess, text) = try tool("gpg-agent", ["--daemon", "--disable-scdaemon", "--s2k-count", "65536"])
+        guard isSuccess else { throw JobFailure("FILE", "GnuPG's agent does not start: \(quoted(text))") }
+    }
+
+    /// If this fails, the agent ends by itself once its home is gone.
     private func stopAgent() {
-        for command in [["--kill", "gpg-agent"], ["--remove-socketdir"]] {
-            let process = try? ChildProcess(
-                [Self.programs + "gpgconf", "--homedir", home] + command,
-                errors: "/dev/null"
-            )
-            _ = process?.waitForEnd(seconds: 10)
+        let answer = try? tool("gpg-connect-agent", ["--no-autostart", "getinfo pid", "killagent", "/bye"]).text
+        let line = answer?.split(separator: "\n").first { $0.hasPrefix("D ") }
+        if let agent = line.flatMap({ pid_t($0.dropFirst(2)) }), agent > 0 {
+            // The first process of a container inherits the agent, and nobody else would reap it.
+            _ = waitFor(seconds: 5, every: 0.005) { waitpid(agent, nil, WNOHANG) == 0 ? nil : true }
         }
+        // Its sockets may be below /run/user.
+        _ = try? tool("gpgconf", ["--remove-socketdir"])
     }
 }

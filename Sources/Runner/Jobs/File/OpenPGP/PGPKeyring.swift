@@ -25,7 +25,7 @@ struct PGPKeyring {
         func keys(_ name: String, _ text: String?) throws -> [PGPKey] {
             guard let text else { return [] }
             let keys = try gpg.keys(in: text)
-            guard !keys.isEmpty else { throw Self.failure("GnuPG finds no key in '\(name)'. Export it again, whole") }
+            guard !keys.isEmpty else { throw Self.failure("GnuPG cannot read '\(name)'. Export it again, whole") }
             return keys
         }
         partner = try keys("publicKey", connection.settings["publicKey"])
