@@ -154,6 +154,11 @@ enum ProcessChanges {
                 && body.first { !$0.isWhitespace }.map { "<{[".contains($0) } == true
         },
         StepChange(
+            "soap-fault",
+            "A SOAP fault fails with SOAP_FAULT instead of HTTP_500, also with the status 200, and is not retried.",
+            remedy: "Catch the new code, or 'accept' the status."
+        ) { step in step.text("http.body").firstRange(of: "Envelope") != nil },
+        StepChange(
             "paging-whole",
             "Paging also takes a page 0, and fails if it repeats or misses items.",
             remedy: "Write the number of the first page into 'query'. A method other than GET needs that."
