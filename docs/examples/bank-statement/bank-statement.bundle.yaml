@@ -80,10 +80,10 @@ steps:
     transform:
       from: {file: =file, format: xml, element: Stmt}
       schema:
-        account: {path: Acct/Id/IBAN, required: true}
-        created: {path: [CreDtTm, ../GrpHdr/CreDtTm], required: true}
+        account: {path: Acct/Id/IBAN, default: null}
+        created: {path: [CreDtTm, ../GrpHdr/CreDtTm], default: null}
         number: {path: ElctrncSeqNb, type: integer, default: null}
-      where: number != null
+      where: account != null and created != null and number != null
       to: {connection: erp, table: statement, key: [account, created, number]}
   - id: gaps                                  # the numbers may begin again with 1, and pages share one
     sql:
