@@ -380,6 +380,12 @@ def own_request(site, caller):
     return Sample([], {})
 
 
+@recipe(r"/inbox/requests/\{processInstanceKey\}", is_personal=True)
+def followed_request(site, caller):
+    status, started = caller.send("POST", "/v2/process-instances", {"processDefinitionKey": latest(site, "asked")})[:2]
+    return Sample([started["processInstanceKey"] if status == 200 else start(site, "asked")])
+
+
 @recipe("DELETE .*/delegation", is_personal=True)
 def delegated(site, caller):
     key = claim(site)

@@ -137,6 +137,7 @@ def models():
         "isolated": nested("transaction", f'{region}<startEvent id="open"/>{work}' + flows("open", "Work")),
         "free": nested("adHocSubProcess", work),
         "steered": extended("serviceTask", "a", '<thalweg:serviceNode description="restaurant"/>'),
+        "asked": extended("userTask", "a", clerks + "<thalweg:approval/>"),
         "filed": extended("userTask", "a", clerks + picker),
         "failing": extended("scriptTask", "a", '<zeebe:script expression="=1 / 0" resultVariable="a"/>'),
     }

@@ -7,9 +7,10 @@ import threading
 import unittest
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
+from ceremonies import flows, process, task
 from databases import SQLite
 from event_stream import read
-from harness import SEED, free_port, start_thalweg
+from harness import SEED, free_port, start_thalweg, wait_for
 
 OWN = "/thalweg/v1"
 
@@ -152,6 +153,40 @@ class DryRuns(unittest.TestCase):
         ]
         report = dry_run(self.thalweg, steps, check=False)
         self.assertRegex(report["steps"]["read"]["reason"], "no such table.* has skipped: drop, left, make")
+
+    def test_a_drawn_model_is_previewed_and_has_no_effect(self):
+        def job(name, kind, arguments, output=""):
+            mappings = f"<zeebe:input source='={json.dumps(arguments)}' target='with'/>{output}"
+            settings = f'<zeebe:taskDefinition type="thalweg:{kind}"/><zeebe:ioMapping>{mappings}</zeebe:ioMapping>'
+            return f'<serviceTask id="{name}"><extensionElements>{settings}</extensionElements></serviceTask>'
+
+        def report(steps, path, **variables):
+            signal = '<signal id="s" name="go"/>'
+            body = {"name": "a.bpmn", "content": process("drawn", steps + flows("start", *path, "end"), roots=signal)}
+            key = self.api.call("POST", f"{OWN}/dry-runs", body | {"variables": variables})["processInstanceKey"]
+            wait_for("its end", lambda: self.api.call("GET", f"{OWN}/dry-runs/{key}")["state"] != "RUNNING")
+            found = self.api.call("GET", f"{OWN}/dry-runs/{key}")
+            return found["state"], {step["elementId"]: step["outcome"] for step in found["steps"]}
+
+        load = job("load", "transform", {"from": {"rows": [{"sku": "d"}]}, "to": {"connection": "shop", "table": "stock"}})
+        post = {"url": self.url, "method": "POST"}
+        listener = '<zeebe:executionListeners><zeebe:executionListener eventType="start" type="x"/></zeebe:executionListeners>'
+        steps = load.replace("</extensionElements>", f"{listener}</extensionElements>") + task("work")
+        steps += '<userTask id="ask"><extensionElements><thalweg:approval/></extensionElements></userTask>'
+        steps += '<intermediateThrowEvent id="tell"><signalEventDefinition signalRef="s"/></intermediateThrowEvent>'
+        steps += job("post", "http", post)
+        path, before = ["load", "work", "ask", "tell", "post"], (self.events(), list(self.requests))
+        skipped = dict.fromkeys(path, "SKIPPED") | {"load": "PREVIEWED"}
+
+        self.assertEqual(report(steps, path), ("STOPPED", {"load": "PREVIEWED", "work": "SKIPPED", "ask": "STOPPED"}))
+        self.assertEqual(report(steps, path, approved=True), ("COMPLETED", skipped))
+        read = '<scriptTask id="read"><extensionElements><zeebe:script expression="=a" resultVariable="b"/></extensionElements></scriptTask>'
+        self.assertEqual(report(task("work") + read, ["work", "read"]), ("STOPPED", {"work": "STOPPED"}))
+        mapped = job("post", "http", post, '<zeebe:output source="=result" target="a"/>')
+        self.assertEqual(report(mapped + read, ["post", "read"]), ("STOPPED", {"post": "STOPPED"}))
+        self.assertEqual((self.events(), self.requests), before)
+        self.assertEqual(self.api.search("/v2/jobs", type="work") + self.api.search("/v2/user-tasks"), [])
+        self.assertNotIn("'d'", str(self.shop.sql("select sku from stock")))
 
     def test_the_turns_of_a_loop_are_added_up(self):
         load = {"from": {"rows": ["=item"]}, "to": {"connection": "shop", "table": "absent"}}

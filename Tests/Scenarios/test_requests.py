@@ -235,6 +235,99 @@ class Requests(unittest.TestCase):
         for condition in [guess, {"$or": [guess]}, {"errorMessage": "a"}]:
             self.assertEqual(ida.send("POST", f"{OWN}/inbox/requests/search", {"filter": condition})[0], 400)
 
+    def submit(self, client, name, **values):
+        [latest] = self.api.search("/v2/process-definitions", processDefinitionId=name, isLatestVersion=True)
+        path = f"{OWN}/inbox/processes/{latest['processDefinitionKey']}/instances"
+        return client.call("POST", path, {"values": values})["processInstanceKey"]
+
+    def reject(self, key, element):
+        answer = {"values": {"approved": False, "comment": "Too dear"}}
+        self.mona.call("POST", f"{OWN}/inbox/tasks/{self.task(key, element)}/completion", answer)
+
+    def request(self, key):
+        [item] = self.emil.search(f"{OWN}/inbox/requests", processInstanceKey=key)
+        found = item | self.emil.call("GET", f"{OWN}/inbox/requests/{key}")
+        return found | {"steps": [(step["name"], step["state"]) for step in found["steps"]]}
+
+    def test_a_rejection_ends_the_run_and_its_requester_sees_why(self):
+        ask = {"id": "ask", "approval": {"groups": ["desk"]}}
+        tidy = [{"id": "tidy", "set": "=true"}]
+        inner = {"name": "asking", "inputs": {"item": "string"}, "steps": [{"id": "hidden", "set": "ninety"}, ask, {"job": "pay"}]}
+        outer = {"name": "calling", "steps": [{"call": "asking", "with": {"item": "Desk"}}], "finally": tidy}
+        self.api.deploy({f"{one['name']}.bundle.yaml": json.dumps(one) for one in [inner, outer]})
+        for name, values in [("asking", {"item": "Desk"}), ("calling", {})]:
+            key = self.submit(self.emil, name, **values)
+            self.reject(key, "ask")
+
+            found = self.request(key)
+            self.assertEqual((found["state"], found["ending"], found["reason"]), ("TERMINATED", "REJECTED", "Too dear"))
+            self.assertEqual((found["steps"], found["title"]), ([("ask", "REJECTED")], values.get("item")))
+            self.assertNotIn("ninety", json.dumps(found))
+            self.assertEqual(self.ada.send("GET", f"{OWN}/inbox/requests/{key}")[0], 403)
+        self.assertTrue(self.variable(key, "tidy"))
+        self.assertEqual(self.api.search("/v2/incidents", errorType="UNHANDLED_ERROR_EVENT") + self.api.search("/v2/jobs", type="pay"), [])
+
+        self.api.call("PUT", f"{OWN}/schedules/asks", {"processDefinitionId": "calling", "cron": "0 0 1 1 *", "timeZone": "UTC"})
+        self.api.call("POST", f"{OWN}/schedules/asks/runs", {})
+        self.reject(wait_for("the run", lambda: self.site.runs("asks")[0]["processInstanceKey"]), "ask")
+        wait_for("an end that raises no alarm", lambda: self.site.runs("asks", state="CANCELED"))
+
+    def test_a_drawn_approval_throws_its_rejection_unless_the_model_reads_it(self):
+        ask = approval("ask", more="<thalweg:approval/>") + approval("pay") + approval("regret") + flows("start", "ask")
+        caught = '<boundaryEvent id="no" attachedToRef="ask"><errorEventDefinition errorRef="e"/></boundaryEvent>'
+        choice = '<exclusiveGateway id="or" default="or-regret"/>' + flows("or", "pay", condition="approved")
+        self.site.deploy(
+            process("plain", ask + flows("ask", "pay", "regret", "end")),
+            process("caught", ask + caught + flows("ask", "pay", "end") + flows("no", "regret"), roots='<error id="e" errorCode="REJECTED"/>'),
+            process("chosen", ask + choice + flows("ask", "or", "regret", "end")),
+        )
+        goes_on = [("Regret", "ACTIVE")]
+        for name, ending, later in [("plain", "REJECTED", []), ("caught", None, goes_on), ("chosen", None, goes_on)]:
+            key = self.submit(self.emil, name)
+            task = self.task(key, "ask")
+            self.assertEqual(self.mona.call("POST", f"{OWN}/inbox/tasks/{task}/form", {})["approval"], ["approved", "comment"])
+            self.assertEqual(self.mona.send("POST", f"/v2/user-tasks/{task}/completion", {})[0], 400)
+            self.reject(key, "ask")
+
+            found = self.request(key)
+            self.assertEqual((found["ending"], found["reason"], found["steps"]), (ending, "Too dear", [("Ask", "REJECTED"), *later]))
+
+    def test_only_the_requester_withdraws_and_only_while_an_approval_is_open(self):
+        steps = [
+            {"id": "book", "set": "=1", "undo": [{"job": "unbook"}]},
+            {"id": "ask", "approval": {"groups": ["desk"]}},
+            {"job": "deliver"},
+        ]
+        self.api.deploy({"order.bundle.yaml": json.dumps({"name": "order", "steps": steps, "finally": [{"id": "tidy", "set": "=true"}]})})
+        first, second = self.submit(self.emil, "order"), self.submit(self.emil, "order")
+        self.complete(self.mona, self.task(second, "ask"))
+        chore, task = self.submit(self.emil, "outer"), self.task(first, "ask")
+
+        def withdraw(client, key):
+            return client.send("POST", f"{OWN}/inbox/requests/{key}/withdrawal")[0]
+
+        self.assertEqual([self.request(key)["mayWithdraw"] for key in [first, second, chore]], [True, False, False])
+        self.assertEqual([withdraw(self.ada, first), withdraw(self.emil, second), withdraw(self.emil, chore)], [403, 409, 409])
+        self.assertEqual([withdraw(self.emil, first), self.complete(self.mona, task)], [204, 404])
+        self.site.complete(first, self.api.search("/v2/jobs", type="unbook")[0]["elementId"])
+        self.assertEqual((self.request(first)["ending"], self.variable(first, "tidy")), ("WITHDRAWN", True))
+
+    def test_a_deployment_points_out_unknown_groups_and_shared_variables(self):
+        def form(name, label):
+            return json.dumps({"id": name, "components": [{"type": "checkbox", "key": "checkbox_1", "label": label}]})
+
+        def warnings(label, groups):
+            tasks = "".join(approval(name, more=f'<zeebe:formDefinition formId="{name}"/>') for name in "ab")
+            model = process("two", tasks.replace("desk", groups, 1) + flows("start", "a", "b", "end"))
+            bundle = json.dumps({"name": "grouped", "steps": [{"id": "c", "approval": {"groups": groups.split(", ")}}]})
+            files = {"a.form": form("a", "Urgent"), "b.form": form("b", label), "two.bpmn": model, "g.bundle.yaml": bundle}
+            return "\n".join(one["message"] for one in self.api.deploy(files).get("warnings", []))
+
+        self.assertEqual(warnings("Urgent", "desk"), "")
+        found = warnings("Approved", "desk, dsek")
+        for text in ["'a': There is no group 'dsek'", "'c': There is no group 'dsek'", "'Urgent' in 'a' share the variable 'checkbox_1'"]:
+            self.assertIn(text, found)
+
     def test_a_namesake_is_somebody_else(self):
         key = self.start(self.user("kim"), "inner")
         self.api.call("DELETE", "/v2/users/kim")

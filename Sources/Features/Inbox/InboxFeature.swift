@@ -14,7 +14,7 @@ package struct InboxFeature: Feature {
 
     package var routes: [Route] {
         InboxSearchRoutes.routes + InboxTaskRoutes.routes + TaskNoteRoutes.routes + InboxStartRoutes.routes
-            + TaskMailRoutes.routes + [TaskSummaryRoute.route]
+            + TaskMailRoutes.routes + [TaskSummaryRoute.route] + RequestRoutes.routes
     }
 
     /// Only the inbox's routes read these, and decide themselves what the caller gets.

@@ -656,6 +656,9 @@ static const void *const files[] = {
     "assets/pages/regions.mjs", (const unsigned char[]){
 #embed "../../Features/Processes/Console/assets/pages/regions.mjs"
     , 0},
+    "assets/pages/request.mjs", (const unsigned char[]){
+#embed "../../Features/Inbox/Console/assets/pages/request.mjs"
+    , 0},
     "assets/pages/requests.mjs", (const unsigned char[]){
 #embed "../../Features/Inbox/Console/assets/pages/requests.mjs"
     , 0},

@@ -12,7 +12,7 @@ import ProcessEngine
 import ProcessesFeature
 import StateMachine
 
-/// Runs a bundle without deploying it, and without effects (`docs/guides/dry-runs.md`).
+/// Runs a bundle or a drawn model without deploying it, and without effects (`docs/guides/dry-runs.md`).
 enum DryRunRoutes {
     /// A report adds up so many executions of steps.
     private static let previewLimit = 10_000
@@ -22,12 +22,12 @@ enum DryRunRoutes {
         Route(
             .POST,
             "/thalweg/v1/dry-runs",
-            "Start a dry run of a bundle",
+            "Start a dry run of a bundle or a BPMN model",
             needs: .oneOf([.deploy]),
             audit: .processInstance.action("CREATE"),
             takes: DryRunRequest.shape,
             gives: InstanceStartResult.shape,
-            note: "`name` ends in `.bundle.yaml`. It deploys nothing, and changes nothing outside the run",
+            note: "`name` ends in `.bundle.yaml` or `.bpmn`. It deploys nothing, and changes nothing outside the run",
             handler: start
         ),
         Route(
@@ -46,14 +46,17 @@ enum DryRunRoutes {
     private static func start(_ call: Call) async throws -> Response {
         let body = try call.message(DryRunRequest.self)
         let name = body.name
-        guard BundleFile.isNamed(name) else {
-            throw Problem.invalid("The name \(Problem.quoted(name)) must end in .bundle.yaml")
+        guard BundleFile.isNamed(name) || name.lowercased().hasSuffix(".bpmn") else {
+            throw Problem.invalid("The name \(Problem.quoted(name)) must end in .bundle.yaml or .bpmn")
         }
         let file = DeploymentResource(name: name, content: Array(body.content.utf8))
         let tenantID = body.tenantID ?? defaultTenantID
         try await call.checkQuota(of: tenantID, startsInstance: true)
         let plugins = try await BundleRoutes.plugins(for: [file], call)
-        let model = try await BundleRoutes.inTurn { Result { try Self.compile(file, plugins) } }.get()
+        let given = Set(body.variables?.entries.map(\.name) ?? [])
+        let model = try await BundleRoutes.inTurn {
+            Result { try BundleFile.isNamed(name) ? Self.compile(file, plugins) : Self.rewrite(file, given: given) }
+        }.get()
         let command = Command.StartDryRun(model, variables: body.variables ?? VariableDocument(), tenantID: tenantID)
         guard let run = try await call.submit(Command(command)).createdInstance else {
             throw Call.unexpectedAnswer(Command.StartDryRun.name)
@@ -74,6 +77,26 @@ enum DryRunRoutes {
         } catch {
             throw .invalid(error.description)
         }
+    }
+
+    private static func rewrite(_ file: DeploymentResource, given: Set<String>) throws(Problem) -> DeploymentResource {
+        let model: [UInt8]?
+        do {
+            model = try DrawnDryRun.model(
+                of: file.content,
+                fileName: file.name,
+                jobs: BuiltInJobs.declarations,
+                given: given
+            )
+        } catch {
+            throw .invalid(error.description)
+        }
+        guard let model else {
+            throw .invalid(
+                "\(Problem.quoted(file.name)) has no process that can be run without effects. Use a test server"
+            )
+        }
+        return DeploymentResource(name: file.name, content: model)
     }
 
     /// Whoever may deploy in the tenant may read it, without the permission to read instances.

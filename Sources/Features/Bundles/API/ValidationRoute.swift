@@ -34,7 +34,12 @@ enum ValidationRoute {
         }
         let resource = DeploymentResource(name: name, content: Array(body.content.utf8))
         let plugins = try await BundleRoutes.plugins(for: [resource], call)
-        return .message(try await BundleRoutes.inTurn { Self.report(on: resource, plugins) })
+        var report = try await BundleRoutes.inTurn { Self.report(on: resource, plugins) }
+        // The request names no tenant.
+        let tenantID = call.backend.gate?.hasTenants == true ? nil : defaultTenantID
+        let model = report.model.map { Array($0.utf8) } ?? resource.content
+        report.warnings += await call.taskWarnings(in: model, of: name, tenantID: tenantID)
+        return .message(report)
     }
 
     private static func report(on resource: DeploymentResource, _ plugins: [PluginManifest]) -> FileValidationResult {

@@ -221,16 +221,19 @@ struct BundleRun {
     private func end(_ state: String, _ incidents: [JSONValue]) async throws {
         let outputs = state == "COMPLETED" ? try await self.outputs() : nil
         let failure = state == "TERMINATED" ? try await self.variable("_failure") : nil
+        let rejection = state == "TERMINATED" ? try await self.variable("_rejection") : nil
         var document = JSONFields()
         document["processInstanceKey"] = .string(self.key)
         document["state"] = .string(state)
         document["outputs"] = outputs ?? .null
         document["failure"] = failure ?? .null
+        if let rejection { document["rejection"] = rejection }
         document["incidents"] = .array(incidents)
         try self.session.show(document.value) {
             outputs.map { [TerminalText.sanitizedLines(String(decoding: $0.serializedPretty(), as: UTF8.self))] } ?? []
         }
         guard state != "COMPLETED" else { return }
+        if let rejection { throw ClientFailure.refused("run \(self.key) was rejected: \(rejection.text("message"))") }
         if let failure {
             throw ClientFailure.refused(
                 "run \(self.key) has failed with \(failure.text("code")): \(failure.text("message"))"

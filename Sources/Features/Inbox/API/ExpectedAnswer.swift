@@ -12,7 +12,7 @@ import ProcessesFeature
 struct ExpectedAnswer {
     static let approvalNames = ["approved", "comment"]
 
-    /// Whether the task is a bundle's `approval`.
+    /// Whether the task is a bundle's `approval`, or has `thalweg:approval`.
     private(set) var isApproval = false
     /// Whether it is an approval whose `with` chooses the values to show.
     private(set) var showsOnlyLocals = false
@@ -29,7 +29,7 @@ struct ExpectedAnswer {
         var bundle: [UInt8]?
         let model = try await call.model(ofDefinition: definition, id: processID) { xml in
             bundle = CompiledBundle.source(in: xml)
-            return bundle != nil || !hasForm
+            return bundle != nil || !hasForm || xml.firstRange(of: "approval".utf8) != nil
         }
         guard let model, let index = model.index(of: task.text("elementId", of: .userTask)) else { return }
         let element = model.elements[index]
@@ -39,8 +39,9 @@ struct ExpectedAnswer {
             self.names = Self.members(of: step, in: bundle).subtracting(Self.approvalNames).sorted()
             return
         }
+        self.isApproval = model.isApproval(index)
         // These see the whole result.
-        guard element.resultVariable == nil, element.listeners.isEmpty else { return }
+        guard !hasForm, element.resultVariable == nil, element.listeners.isEmpty else { return }
         var expressions = element.outputMappings.map(\.source) + element.outgoing.map { model.flows[$0].condition }
         expressions += [element.loop?.output?.element, element.loop?.completionCondition]
         if case .condition(let condition, _, _)? = element.loop?.repetition { expressions.append(condition) }
@@ -51,7 +52,13 @@ struct ExpectedAnswer {
         var locals = Set(element.inputMappings.map { $0.target[0] })
         if let loop = element.loop { locals.formUnion(["loopCounter", loop.inputElement].compactMap { $0 }) }
         self.discarded = locals.subtracting(read)
-        if !element.outputMappings.isEmpty { self.names = read.subtracting(["camunda"]).sorted() }
+        if self.isApproval {
+            // Whoever approves changes nothing, unless a mapping asks for it.
+            self.names =
+                element.outputMappings.isEmpty ? [] : read.subtracting(["camunda"] + Self.approvalNames).sorted()
+        } else if !element.outputMappings.isEmpty {
+            self.names = read.subtracting(["camunda"]).sorted()
+        }
     }
 
     func hasEffect(_ name: String) -> Bool { self.names?.contains(name) ?? !self.discarded.contains(name) }

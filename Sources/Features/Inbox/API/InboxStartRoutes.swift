@@ -3,6 +3,7 @@ import Bundles
 import Forms
 import Gateway
 import HTTPAPI
+import Inbox
 import JSON
 import ProcessEngine
 import ProcessesFeature
@@ -94,14 +95,24 @@ enum InboxStartRoutes {
     @Sendable
     private static func start(_ call: Call) async throws -> Response {
         let process = try await StartableProcess(call)
-        let variables = try await process.form()?.submission().variables ?? FormRequest.values(of: call)
-        let command = Command.CreateInstance(
+        let submitted = try await process.form()?.submission()
+        let variables = try submitted?.variables ?? FormRequest.values(of: call)
+        let creation = Command.CreateInstance(
             definition: .key(process.key),
             variables: try FormRequest.document(variables),
             tenantID: process.tenantID
         )
         try await call.checkQuota(of: process.tenantID, startsInstance: true)
-        guard let instance = try await call.submit(.createInstance(command)).createdInstance else {
+        var command = Command.createInstance(creation)
+        // Without login, nobody can follow a request.
+        if call.access != nil, await call.backend.status.clusterStatus().featureLevel >= SubmitStart.since.rawValue {
+            let content = TaskResult.content(
+                components: submitted?.components,
+                kept: submitted == nil ? variables : JSONObject()
+            )
+            command = Command(SubmitStart(creation, content: content))
+        }
+        guard let instance = try await call.submit(command).createdInstance else {
             throw Call.unexpectedAnswer(Command.CreateInstance.name)
         }
         call.note?.set(created: instance.processInstanceKey, tenantID: instance.tenantID)

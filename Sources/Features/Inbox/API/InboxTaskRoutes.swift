@@ -26,7 +26,7 @@ enum InboxTaskRoutes {
             gives: EvaluatedTaskForm.shape,
             note: "Needs the permission to read the task. `variables` are those of a task without a form. "
                 + "Changing those in `readOnly` has no effect, and `expected` lists the only ones that have one. "
-                + "`approval` names the values that a bundle's approval takes beside its form. "
+                + "`approval` names the values that an approval takes beside its form. "
                 + "`shown` is what a completion can be `basedOn`",
             handler: evaluate
         ),

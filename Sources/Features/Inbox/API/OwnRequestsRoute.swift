@@ -31,11 +31,13 @@ enum OwnRequestsRoute {
         query: ["consistency?": .consistency],
         gives: .page(of: [
             "processInstanceKey": .key, "processDefinitionId state startDate tenantId": .text,
-            "processDefinitionName businessId endDate outcome": Shape.text.orNull, "hasIncident": .boolean,
-            "steps": [.text],
+            "processDefinitionName businessId endDate outcome ending title": Shape.text.orNull, "hasIncident": .boolean,
+            "steps": [.text], "details": [["label value type": .text]],
         ]),
         note: "`steps` names the active elements, also of called processes, and `outcome` the end event that was "
-            + "reached. Without login, there are no items",
+            + "reached. `details` are the first values that were entered in the inbox, and `title` joins them. "
+            + "`ending` is `REJECTED`, `WITHDRAWN` or `FAILED` for some that are terminated. Without login, "
+            + "there are no items",
         handler: search
     )
 
@@ -43,14 +45,41 @@ enum OwnRequestsRoute {
         var steps: [String] = []
         var hasIncident = false
         var outcome: String?
+        var ending: String?
+        var details: [TaskDetails.Detail] = []
+    }
+
+    /// Passes the caller's requests.
+    static func own(_ call: Call) -> SearchFilter {
+        let own = call.access?.isOwner("startedBy", "startedByKey", of: view) ?? .any([])
+        let tenants = view.oneOf(call.access.flatMap { $0.isAdministrator ? nil : $0.tenants }, "tenantId")
+        return .all([own, isCalled(false)] + tenants)
+    }
+
+    /// Why instances were terminated, by their keys. Only the message of a rejection is meant for the requester.
+    static func endings(of rows: [ViewRow], _ call: Call) async throws -> [ViewValue: (word: String, message: String?)]
+    {
+        let keys = rows.filter { $0.text("state", of: view) == "TERMINATED" }.map { $0.values[0] }
+        guard !keys.isEmpty else { return [:] }
+        let variables = View.variable
+        let filter = SearchFilter.all([
+            .compare(field: variables.position("processInstanceKey"), .in, values: keys),
+            .compare(field: variables.position("scopeKey"), .in, values: keys),
+            .compare(field: variables.position("name"), .in, values: RunEnding.allCases.map { .text($0.rawValue) }),
+        ])
+        var found: [ViewValue: (word: String, message: String?)] = [:]
+        try await call.forEachRow(of: variables, filter) { row in
+            guard let ending = RunEnding(rawValue: row.text("name", of: variables)) else { return }
+            let cause = (try? JSONParser.parse(row.text("value", of: variables)))?.objectValue
+            let message = ending == .rejected ? cause?["message"]?.stringValue : nil
+            found[row.values[variables.position("scopeKey")]] = ("\(ending)".uppercased(), message)
+        }
+        return found
     }
 
     @Sendable
     private static func search(_ call: Call) async throws -> Response {
-        let own = call.access?.isOwner("startedBy", "startedByKey", of: view) ?? .any([])
-        let tenants = view.oneOf(call.access.flatMap { $0.isAdministrator ? nil : $0.tenants }, "tenantId")
-        let within = SearchFilter.all([own, isCalled(false)] + tenants)
-        let request = try SearchTranslator.request(call.jsonBody(), schema: schema, within: within)
+        let request = try SearchTranslator.request(call.jsonBody(), schema: schema, within: own(call))
         return try await call.seeingAll.answer(request) { rows, writer in
             for start in stride(from: 0, to: rows.count, by: batchSize) {
                 let batch = Array(rows.dropFirst(start).prefix(batchSize))
@@ -69,6 +98,11 @@ enum OwnRequestsRoute {
         writer.member("hasIncident", progress.hasIncident)
         writer.array("steps", progress.steps) { $0.string($1) }
         writer.optionalMember("outcome", row.integer("endDate", of: view) == nil ? nil : progress.outcome)
+        writer.optionalMember("ending", progress.ending)
+        let details = progress.details.map(\.json)
+        let values = details.compactMap { $0.objectValue?["value"]?.stringValue }
+        writer.optionalMember("title", values.isEmpty ? nil : values.joined(separator: " · "))
+        writer.member("details", raw: JSONValue.array(details).serialized())
         writer.endObject()
     }
 
@@ -110,6 +144,10 @@ enum OwnRequestsRoute {
         try await call.forEachRow(of: elements, .all(ends)) { row in
             let name = row.text("elementName", of: elements)
             if !name.isEmpty { found[row.values[root], default: Progress()].outcome = name }
+        }
+        for (key, ending) in try await endings(of: rows, call) { found[key, default: Progress()].ending = ending.word }
+        for (key, start) in try await TaskResult.starts(of: rows, call) {
+            found[key, default: Progress()].details = Array((TaskDetails.details(of: start) ?? []).prefix(3))
         }
         return found
     }

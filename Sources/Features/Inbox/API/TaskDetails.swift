@@ -35,12 +35,14 @@ struct TaskDetails {
     /// - Parameter tasks: rows of `View.userTask`, a few hundred at most.
     /// - Returns: the details of each, in the same order.
     mutating func details(of tasks: [ViewRow]) async throws -> [[Detail]] {
-        let submitted = try await TaskResult.visible(of: tasks, self.call).compactMapValues { result in
-            result.components?.flatMap(Self.details)
-                ?? result.variables?.members.flatMap { Self.details($0.key, $0.value, depth: 1) }
-        }
+        let submitted = try await TaskResult.visible(of: tasks, self.call).compactMapValues(Self.details)
         var others = try await self.current(of: tasks.filter { submitted[$0.values[0]] == nil }).makeIterator()
         return tasks.map { submitted[$0.values[0]] ?? others.next() ?? [] }
+    }
+
+    static func details(of result: TaskResult) -> [Detail]? {
+        result.components?.flatMap(Self.details)
+            ?? result.variables?.members.flatMap { Self.details($0.key, $0.value, depth: 1) }
     }
 
     private mutating func current(of tasks: [ViewRow]) async throws -> [[Detail]] {

@@ -8,6 +8,7 @@ import ProcessesFeature
 
 /// What somebody has submitted for a task: its form as it then looked, or the variables of a task without one.
 struct TaskResult {
+    private let person: String
     let personName: String
     /// Both are nil if there was too much to keep.
     let components: [JSONValue]?
@@ -16,6 +17,7 @@ struct TaskResult {
     private init(_ row: ViewRow) {
         let text = row.text("content", of: .taskResult)
         let content = (try? JSONParser.parse(text, limits: JSONLimits(depth: 256)))?.objectValue
+        self.person = row.text("person", of: .taskResult)
         self.personName = row.text("personName", of: .taskResult)
         self.components = content?["components"]?.arrayValue
         self.variables = content?["variables"]?.objectValue
@@ -38,11 +40,7 @@ struct TaskResult {
     {
         let key = Key(task.integer("userTaskKey", of: .userTask) ?? 0)
         let document = try FormRequest.document(variables)
-        var shown = JSONObject()
-        if let components { shown.set("components", .array(components.map(Self.withChosenOptions))) }
-        if components == nil || !kept.isEmpty { shown.set("variables", .object(kept)) }
-        let bytes = JSONValue.object(shown).serialized()
-        var content = bytes.count <= SubmitTask.contentLimit ? String(decoding: bytes, as: UTF8.self) : nil
+        var content = Self.content(components: components, kept: kept)
         // A retry must be the same command, although later steps have changed what the form shows.
         if task.text("state", of: .userTask) != "CREATED", let first = try await Self.rows(of: [task], call).first {
             let text = first.text("content", of: .taskResult)
@@ -51,6 +49,15 @@ struct TaskResult {
         let person = try call.person()
         let name = call.access.map { $0.userName ?? $0.subject } ?? person
         return Command(SubmitTask(key, variables: document, by: person, named: name, content: content))
+    }
+
+    /// Nil if there is too much to keep.
+    static func content(components: [JSONValue]?, kept: JSONObject) -> String? {
+        var shown = JSONObject()
+        if let components { shown.set("components", .array(components.map(Self.withChosenOptions))) }
+        if components == nil || !kept.isEmpty { shown.set("variables", .object(kept)) }
+        let bytes = JSONValue.object(shown).serialized()
+        return bytes.count <= SubmitTask.contentLimit ? String(decoding: bytes, as: UTF8.self) : nil
     }
 
     /// A list to choose from may have thousands of options.
@@ -70,20 +77,40 @@ struct TaskResult {
 
     /// The results of those tasks that the caller has completed, or whose instance they may read, by the task's key.
     static func visible(of tasks: [ViewRow], _ call: Call) async throws -> [ViewValue: TaskResult] {
-        let completed = tasks.filter { $0.text("state", of: .userTask) == "COMPLETED" }
-        let byKey = Dictionary(completed.map { ($0.values[0], $0) }) { first, _ in first }
         let person = try call.person()
+        let readable = Set(
+            tasks.filter {
+                call.access?.allows(.readInstance, on: $0.text("processDefinitionId", of: .userTask)) ?? true
+            }
+            .map { $0.values[0] }
+        )
+        return try await Self.all(of: tasks, call).filter { readable.contains($0.key) || $0.value.person == person }
+    }
+
+    /// The results of completed tasks by the task's key, whoever asks.
+    static func all(of tasks: [ViewRow], _ call: Call) async throws -> [ViewValue: TaskResult] {
+        let completed = tasks.filter { $0.text("state", of: .userTask) == "COMPLETED" }
         var results: [ViewValue: TaskResult] = [:]
         for row in try await Self.rows(of: completed, call) {
-            guard let task = byKey[row.values[0]] else { continue }
-            let processID = task.text("processDefinitionId", of: .userTask)
-            let readsInstance = call.access?.allows(.readInstance, on: processID) ?? true
-            guard readsInstance || row.text("person", of: .taskResult) == person,
+            guard let task = completed.first(where: { $0.values[0] == row.values[0] }),
                 try await !Self.wasDenied(row, of: task, call)
             else { continue }
             results[row.values[0]] = TaskResult(row)
         }
         return results
+    }
+
+    /// What was entered to start these instances, by their keys.
+    static func starts(of instances: [ViewRow], _ call: Call) async throws -> [ViewValue: TaskResult] {
+        let keys = instances.map { $0.values[0] }
+        let rows = try await Self.rows(keys, in: keys, call)
+        return Dictionary(rows.map { ($0.values[0], TaskResult($0)) }) { first, _ in first }
+    }
+
+    var submittedVariables: [SubmittedTaskVariable]? {
+        self.variables?.members.map {
+            SubmittedTaskVariable(name: $0.key, text: String(decoding: $0.value.serialized(), as: UTF8.self))
+        }
     }
 
     /// The keys of the newest tasks that the caller has submitted.
@@ -103,12 +130,16 @@ struct TaskResult {
     }
 
     private static func rows(of tasks: [ViewRow], _ call: Call) async throws -> [ViewRow] {
-        guard !tasks.isEmpty else { return [] }
-        let view = View.taskResult
         let instances = Set(tasks.map { $0.values[View.userTask.position("processInstanceKey")] })
+        return try await Self.rows(tasks.map { $0.values[0] }, in: Array(instances), call)
+    }
+
+    private static func rows(_ keys: [ViewValue], in instances: [ViewValue], _ call: Call) async throws -> [ViewRow] {
+        guard !keys.isEmpty else { return [] }
+        let view = View.taskResult
         let filter = SearchFilter.all([
-            .compare(field: view.position("processInstanceKey"), .in, values: Array(instances)),
-            .compare(field: 0, .in, values: tasks.map { $0.values[0] }),
+            .compare(field: view.position("processInstanceKey"), .in, values: instances),
+            .compare(field: 0, .in, values: keys),
         ])
         var rows: [ViewRow] = []
         try await call.seeingAll.forEachRow(of: view, filter) { rows.append($0) }

@@ -32,9 +32,7 @@ enum TaskSummaryRoute {
         let instructions = await Task.detached { Self.documentation(of: elementID, in: model) }.value
         let result = try await TaskResult.visible(of: [task], call)[task.values[0]]
         let completer = result?.personName ?? task.text("completedBy", of: .userTask)
-        let variables = result?.variables?.members.map {
-            SubmittedTaskVariable(name: $0.key, text: String(decoding: $0.value.serialized(), as: UTF8.self))
-        }
+        let variables = result?.submittedVariables
         return .message(
             ShownTaskSummary(
                 instructions: instructions,

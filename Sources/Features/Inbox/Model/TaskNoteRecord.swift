@@ -1,4 +1,5 @@
 import Basics
+import ProcessEngine
 import Records
 package import StateMachine
 
@@ -17,7 +18,7 @@ extension Module {
         ],
         commands: [
             SaveTaskDraft.self, DelegateTask.self, TakeBackTask.self, SubmitTask.self, SetTaskMail.self,
-            AdvanceTaskMail.self, NoteWaitingTaskMail.self,
+            AdvanceTaskMail.self, NoteWaitingTaskMail.self, WithdrawRequest.self, SubmitStart.self,
         ]
     )
 }

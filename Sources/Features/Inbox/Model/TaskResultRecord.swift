@@ -3,6 +3,7 @@ package import ProcessEngine
 package import Records
 
 /// What somebody has submitted through the inbox. The variables cannot tell, because later steps change them.
+/// That of a start has the key of its instance.
 struct TaskResultRecord: Record, Hashable {
     static let process = Index("task_result_process", ["processInstanceKey"], servesSearches: true)
     static let table = Table(
@@ -105,6 +106,7 @@ package struct SubmitTask: CommandKind, FieldCoded {
             row.person = person
             row.personName = personName
             row.content = content
+            try row.hide(variables, at: task.elementInstanceKey, in: transaction)
             try transaction.emit(TaskResultKept(row))
         }
         return try completion.execute(in: transaction, as: request)

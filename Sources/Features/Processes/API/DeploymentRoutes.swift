@@ -88,7 +88,9 @@ package struct DeploymentRoutes: Sendable {
         let starts = await call.startWarnings(about: deployment.processes.map(\.processID), tenantID: tenantID)
         let kept = (try? await call.keptTypes(after: deployment)) ?? []
         let taken = (try? await call.takenWebhooks(of: deployment, resources)) ?? []
-        let all = [warnings, missing, decisions, unused, services, mistakes, starts, kept, taken]
+        var tasks: [String] = []
+        for file in resources { tasks += await call.taskWarnings(in: file.content, of: file.name, tenantID: tenantID) }
+        let all = [warnings, missing, decisions, unused, services, mistakes, starts, kept, taken, tasks]
         return Self.response(deployment, warnings: all.flatMap { $0 })
     }
 

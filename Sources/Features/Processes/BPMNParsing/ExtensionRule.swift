@@ -38,6 +38,7 @@ struct ExtensionRule: Sendable {
         .genericNode,
         .activation,
         .assignment,
+        .approval,
         .exclude,
         .warnings,
         .sensitive,

@@ -9,6 +9,8 @@ extension ExtensionRule {
         applies: { $0.kind == .userTask }
     )
 
+    static let approval = ExtensionRule(name: "approval", applies: { $0.kind == .userTask })
+
     static let exclude = ExtensionRule(
         name: "exclude",
         attributes: ["requester": .word(["true", "false"]), "approvers": .text],
@@ -17,7 +19,7 @@ extension ExtensionRule {
 }
 
 extension ModelBuilder {
-    /// With `zeebe:userTask`, candidate roles, an exclusion, or a form that the inbox can show, the engine keeps the
+    /// With `zeebe:userTask`, an extension of Thalweg, or a form that the inbox can show, the engine keeps the
     /// task itself. Otherwise a worker gets a job.
     mutating func readUserTask(_ context: inout ElementContext) {
         var task = UserTaskDefinition()
@@ -26,10 +28,12 @@ extension ModelBuilder {
         let form = context.extensions[.formDefinition].flatMap { self.readForm($0) }
         context.element.form = form
         let formKey = form == nil ? self.readExternalForm(context, into: &task) : nil
+        let isApproval = context.element[extension: "approval"] != nil
+        if isApproval { self.draft.featureLevel = 6 }
         if form != nil {
             context.element.userTask = task
         } else if context.extensions[.userTask] != nil || context.element[extension: "assignment"] != nil
-            || context.element[extension: "exclude"] != nil
+            || context.element[extension: "exclude"] != nil || isApproval
         {
             if formKey != nil {
                 self.reportSetting(

@@ -116,6 +116,10 @@ class InboxTests(BrowserTest):
         page.get_by_label("State").select_option(label="Ended")
         expect(page.locator("tbody tr").first).to_contain_text("Claim accepted")
         self.look(page, "own-requests")
+        page.get_by_role("link", name=f"Purpose: Fair {MARKUP}").click()
+        expect(page.get_by_label("Description").nth(1)).to_have_value("Hotel")
+        expect(page.locator(".request-steps")).to_contain_text("Approve the claimDone")
+        expect(page.get_by_role("button", name="Withdraw")).to_have_count(0)
 
         own = self.api.start("expense-claim", purpose="Desk", category="equipment", total=5000)
         [task] = self.api.search("user-tasks", processInstanceKey=own)
@@ -234,6 +238,24 @@ class InboxTests(BrowserTest):
         press(page, "Reject")
         self.expect_told(page, "is rejected")
         self.assertIs(self.variables(instance)["review"]["approved"], False)
+
+    def test_a_requester_withdraws_one_request_and_reads_why_another_was_rejected(self):
+        self.api.deploy(one_task("drawn", '<z:assignmentDefinition candidateUsers="ada"/><approval xmlns="urn:thalweg:bpmn:1"/>'))
+        vera = self.api.user("vera", "roles/task-worker", password=PASSWORD)
+        self.grant("vera", "PROCESS_DEFINITION", "CREATE_PROCESS_INSTANCE", resourceId="drawn")
+        first, second = vera.start("drawn"), vera.start("drawn")
+        page = self.open(self.node, f"request/{first}", user="vera")
+        press(page, "Withdraw")
+        answer(page, "Withdraw")
+        expect(page.locator(".heading")).to_contain_text("Withdrawn")
+
+        approver = self.open(self.node, f"tasks/{self.task_of(second)['userTaskKey']}", user="ada")
+        approver.get_by_label("Comment").fill(MARKUP)
+        press(approver, "Reject")
+        self.expect_told(approver, "is rejected")
+        self.go(page, f"request/{second}")
+        expect(page.locator(".request-reason")).to_have_text(MARKUP)
+        self.look(page, "request-rejected")
 
     def test_only_values_with_an_effect_are_edited(self):
         inputs = '<z:ioMapping><z:input source="=1" target="own"/><z:input source="=2" target="read"/>'

@@ -47,6 +47,24 @@ test('a form keeps unknown types, the digits of numbers, and the types of option
     assert.equal(session.source, source);
 });
 
+test('fields of two forms get different variables, which follow the label only while nothing can read them', () => {
+    const label = (session, text) => {
+        session.edit(form => schema.setPropertyAt(form, '0', 'label', text, session.opened));
+        return session.form.components[0].key;
+    };
+    const [one, other] = ['f', 'g'].map(id => new schema.FormSession(schema.newForm(id)));
+    for (const session of [one, other]) session.edit(form => schema.addComponent(form, undefined, 'checkbox', 'A'));
+
+    const key = label(one, '2. Größe (in m)');
+    assert.match(key, /^grosse_in_m_\w{6}$/);
+    assert.notEqual(label(other, '2. Größe (in m)'), key);
+    assert.equal(label(new schema.FormSession(one.source), 'Reopened'), key);
+    one.edit(form => schema.setPropertyAt(form, '0', 'hide', `=${key}`));
+    assert.equal(label(one, 'Read'), key);
+    other.edit(form => schema.setPropertyAt(form, '0', 'variable', 'leave_reason'));
+    assert.equal(label(other, 'Named'), 'leave_reason');
+});
+
 test('random edits of a form lose no component, and give each its own id and variable', () => {
     const session = new schema.FormSession(schema.newForm('f'));
     let count = 0;

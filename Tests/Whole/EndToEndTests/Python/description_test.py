@@ -242,6 +242,9 @@ def walk_inbox():
         OPERATIONS[f"POST {path}/files"].Case(path_parameters=key).validate_response(stored, checks=CHECKS)
         succeeded.add(f"POST {path}/files")
     step("GET /thalweg/v1/inbox/tasks/{userTaskKey}/summary", **task)
+    request = {"processInstanceKey": step("POST /thalweg/v1/inbox/processes/{processDefinitionKey}/instances", values, **process)["processInstanceKey"]}
+    step("GET /thalweg/v1/inbox/requests/{processInstanceKey}", **request)
+    step("POST /thalweg/v1/inbox/requests/{processInstanceKey}/withdrawal", **request)
     step("PUT /thalweg/v1/inbox/mail", {"newTasks": False}, {"person": "ada"})
     step("GET /thalweg/v1/inbox/mail")
     step("GET /thalweg/v1/feel-functions")

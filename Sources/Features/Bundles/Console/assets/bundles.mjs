@@ -20,6 +20,7 @@ const open = { $in: ['ACTIVE', 'SUSPENDED'] };
 const stopped = { state: open, hasIncident: true };
 /** A `fail` step has ended the run. Only its variable tells that from a cancellation. */
 export const endedAsFailed = { state: 'TERMINATED', variables: [{ name: '_failure', value: { $exists: true } }] };
+const endedAsRejected = { state: 'TERMINATED', variables: [{ name: '_rejection', value: { $exists: true } }] };
 
 /** A run that is `stopped` waits at an incident, and so needs an operator. */
 export const runFilters = {
@@ -27,6 +28,7 @@ export const runFilters = {
     stopped,
     running: { state: open, hasIncident: false },
     completed: { state: 'COMPLETED' },
+    rejected: endedAsRejected,
     canceled: { state: 'TERMINATED' },
 };
 
@@ -78,14 +80,16 @@ export const retiredSign = ({ data }, { processDefinitionKey }) =>
     data.retired.has(processDefinitionKey) &&
     h('span', { class: 'sign is-ended', title: t('process.retired-hint') }, t('process.retired'));
 
-/** Says of each run whether it `hasFailed` for good. */
+/** Says of each run whether it `hasFailed` for good, or `isRejected`. */
 export async function markFailures(reader, runs) {
     const ended = runs.filter(run => run.state === 'TERMINATED');
     if (ended.length === 0) return;
-    const filter = { ...endedAsFailed, processInstanceKey: { $in: ended.map(run => run.processInstanceKey) } };
-    const { items } = await reader.search(runsPath, filter, { limit: ended.length });
-    const keys = new Set(items.map(run => run.processInstanceKey));
-    for (const run of ended) run.hasFailed = keys.has(run.processInstanceKey);
+    const among = { processInstanceKey: { $in: ended.map(run => run.processInstanceKey) } };
+    for (const [mark, filter] of Object.entries({ hasFailed: endedAsFailed, isRejected: endedAsRejected })) {
+        const { items } = await reader.search(runsPath, { ...filter, ...among }, { limit: ended.length });
+        const keys = new Set(items.map(run => run.processInstanceKey));
+        for (const run of ended) run[mark] = keys.has(run.processInstanceKey);
+    }
 }
 
 /** @param {{processDefinitionId: string}[]} bundles */
@@ -127,7 +131,8 @@ export async function lastRuns(reader, bundles, filter, known = new Map()) {
     return found;
 }
 
-export function runState({ state, hasIncident, endDate, hasFailed }) {
+export function runState({ state, hasIncident, endDate, hasFailed, isRejected }) {
+    if (isRejected) return 'REJECTED';
     if (hasFailed || (hasIncident && !endDate)) return 'FAILED';
     return { ACTIVE: 'RUNNING', TERMINATED: 'CANCELED' }[state] ?? state;
 }

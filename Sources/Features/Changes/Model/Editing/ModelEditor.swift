@@ -113,7 +113,8 @@ package struct ModelEditor {
             extensions.contains { $0.localName == "serviceNode" || $0.localName == "genericNode" }
             || node.localName == "serviceTask"
                 && (["service", "read", "write"].contains { property($0, among: extensions) != nil })
-        let kept: [Substring] = ["ioMapping", "executionListeners", "result"] + (edit.isUserTask ? ["exclude"] : [])
+        let kept: [Substring] =
+            ["ioMapping", "executionListeners", "result"] + (edit.isUserTask ? ["approval", "exclude"] : [])
         discard(extensions.filter { !kept.contains($0.localName) } + node.children("script"))
         for attribute in [
             "implementation", "messageRef", "operationRef", "instantiate", "scriptFormat", "calledElement",

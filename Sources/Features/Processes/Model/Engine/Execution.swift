@@ -22,7 +22,7 @@ final class InstanceContext {
 /// The core of the engine for one command: its step queue, its events and the instances that it has read. What a step
 /// does is up to the parts (see `EnginePart`).
 package final class Execution {
-    let transaction: Transaction
+    package let transaction: Transaction
     let state: any GroupState
     let environment: EngineEnvironment
     let group: GroupID

@@ -8,7 +8,7 @@ struct ErrorEvent: EventBehavior {
     func throwEvent(_ active: ActiveElement, chain: [Key], in execution: Execution) throws {
         var active = active
         let code = try code(thrownAt: active, chain: chain, in: execution)
-        let payload = try execution.variables.visibleLocals(of: active)
+        let payload = RunFailure.marking(try execution.variables.visibleLocals(of: active), thrownAt: active)
         try execution.lifecycle.enterActivated(&active)
         let isCaught = try execution.errors.throwError(
             code: code,

@@ -75,15 +75,15 @@ struct SensitiveValues: EnginePart, UsesSensitivePlanner {
     }
 
     /// What will be hidden of an element's result.
-    fileprivate func hidden(inResult result: VariableDocument, at active: ActiveElement) throws
+    fileprivate func hidden(inResult result: VariableDocument, at index: Int, of instance: InstanceContext) throws
         -> [(name: String, text: String)]
     {
-        guard let plan = try sensitivePlanner.plan(of: active.instance),
+        guard let plan = try sensitivePlanner.plan(of: instance),
             let whole = ValueMask.parse(VariableConversion.object(result))
         else { return [] }
         let paths =
-            active.element.resultVariable.map { plan.paths(in: $0, scope: active.index) }
-            ?? plan.places(seenFrom: active.index).map(\.path)
+            instance.process.model.elements[index].resultVariable.map { plan.paths(in: $0, scope: index) }
+            ?? plan.places(seenFrom: index).map(\.path)
         return ValueMask.hidden(in: whole, shown: ValueMask.shown(whole, hiding: paths), name: "")
     }
 
@@ -203,10 +203,14 @@ extension VariableDocument {
 }
 
 extension Transaction {
-    /// What will be hidden of the variables with which a user task is completed: each value with its nearest name.
+    /// What will be hidden of the variables with which a user task is completed or an instance is started: each value
+    /// with its nearest name.
     package func hiddenValues(in result: VariableDocument, ofElement key: Key) throws -> [(name: String, text: String)]
     {
         let execution = try Execution(self)
-        return try execution.sensitiveValues.hidden(inResult: result, at: try execution.located(key))
+        // The element of a new instance is not in the state yet.
+        let active = try state.processInstance(key) == nil ? execution.located(key) : nil
+        let instance = try active?.instance ?? execution.instance(key)
+        return try execution.sensitiveValues.hidden(inResult: result, at: active?.index ?? 0, of: instance)
     }
 }

@@ -76,6 +76,7 @@ extension UserTasks {
             task.completedBy = change.completedBy
             task.completedAt = now
             try emit(UserTaskChanged(task))
+            if try throwRejection(in: change.variables, at: active) { return }
             try lifecycle.complete(active, result: change.variables)
         case .cancelingListener:
             task.state = .canceled

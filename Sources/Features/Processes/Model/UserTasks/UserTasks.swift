@@ -3,8 +3,8 @@ import Basics
 import FEEL
 
 /// Assigns, updates and completes user tasks, and asks their listeners.
-struct UserTasks: EnginePart, EmitsEvents, UsesTransaction, UsesDataTypes, UsesIncidents, UsesJobs, UsesLifecycle,
-    UsesSuspensions, UsesTriggers, UsesVariables, UsesSensitiveValues
+struct UserTasks: EnginePart, EmitsEvents, UsesTransaction, UsesDataTypes, UsesErrors, UsesIncidents, UsesJobs,
+    UsesLifecycle, UsesRunFailure, UsesSuspensions, UsesTriggers, UsesVariables, UsesSensitiveValues
 {
     let core: Core<Self>
 
@@ -196,6 +196,7 @@ struct UserTasks: EnginePart, EmitsEvents, UsesTransaction, UsesDataTypes, UsesI
         var command = command
         command.variables = try sensitiveValues.unmasked(command.variables, at: active.record)
         try dataTypes.checkTypes(ofResult: command.variables, at: active)
+        try checkVerdict(in: command.variables, at: active)
         return try self.request(
             .completingListener,
             of: task,

@@ -51,6 +51,8 @@ const kinds = {
     CREATED: 'active',
     FAILED: 'bad',
     RESOLVED: 'done',
+    APPROVED: 'done',
+    REJECTED: 'warning',
     healthy: 'done',
     degraded: 'bad',
     critical: 'bad',

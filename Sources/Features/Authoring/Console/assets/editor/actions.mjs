@@ -109,7 +109,7 @@ export function actions(console, draft) {
     return [
         draft.isChanged && formButton(console, discarding),
         button(t('editor.download'), () => saveFile(draft.text, draft.savedName)),
-        draft.isBundle && button(t('preview.start'), () => askForDryRun(console, draft), { disabled }),
+        draft.format.kind === 'process' && button(t('preview.start'), () => askForDryRun(console, draft), { disabled }),
         button(t('editor.deploy'), () => askToDeploy(console, draft), { disabled }),
         mayRun && button(t('editor.run'), () => askToRun(console, draft), { disabled, kind: 'primary' }),
         from && button(t('editor.back'), back, { kind: 'primary' }),

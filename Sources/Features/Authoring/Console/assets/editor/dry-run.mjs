@@ -1,4 +1,4 @@
-// The dry run of a bundle's draft: what each step would write, beside its text.
+// The dry run of a bundle's or model's draft: what each step would write.
 
 import { command, query } from '../api.mjs';
 import { declaredForm } from '../declared.mjs';
@@ -7,7 +7,8 @@ import { askForm, tenantField } from '../forms.mjs';
 import { format } from '../locale.mjs';
 import { problemText } from '../notices.mjs';
 import { parseOutline } from '../outline.mjs';
-import { link, table } from '../parts.mjs';
+import { typedObject, variablesInput } from '../pages/variables.mjs';
+import { button, link, table } from '../parts.mjs';
 import { linkTo } from '../route.mjs';
 import { hasText, t } from '../text.mjs';
 
@@ -20,7 +21,7 @@ import { hasText, t } from '../text.mjs';
  * @typedef {{state?: string, steps?: Step[], latestJob?: ?{elementId: string, hasRunner: boolean},
  *     isTruncated?: boolean, outputs?: ?Row}} Report
  * @typedef {{key: string, text: string, values: Record<string, string>, report?: Report, problem?: string}} Trial
- * @typedef {import('./draft.mjs').Draft & {trial?: Trial, report: {model: string}}} Draft
+ * @typedef {import('./draft.mjs').Draft & {trial?: Trial, isBundle: boolean, report: {model: string}}} Draft
  * @typedef {import('../console.mjs').Console & {local: {draft?: Draft}}} Console
  */
 
@@ -80,7 +81,12 @@ async function follow(console, draft, trial) {
  * @returns {void}
  */
 export function askForDryRun(console, draft) {
-    const inputs = declaredForm(parseOutline(draft.report.model).inputs);
+    const inputs = draft.isBundle
+        ? declaredForm(parseOutline(draft.report.model).inputs)
+        : {
+              fields: [{ ...variablesInput(), hint: t('preview.variables') }],
+              read: (/** @type {any} */ values) => typedObject(values.variables),
+          };
     const { savedName: name, text } = draft;
     // An author tries the same inputs again and again.
     const fields = [!draft.hasTenant && tenantField(), ...inputs.fields]
@@ -145,12 +151,13 @@ function targetView({ name, note, bytes, rowCount, rows, columns }) {
 /**
  * @param {Step} step
  * @param {boolean} open
+ * @param {string} [name]
  * @returns {object}
  */
-function stepView(step, open) {
+function stepView(step, open, name) {
     /** @type {(name: string) => string} */
-    const named = name => (hasText(`preview.count.${name}`) ? t(`preview.count.${name}`) : name);
-    const counts = Object.entries(step.counts).map(([name, count]) => `${named(name)} ${number(count)}`);
+    const named = key => (hasText(`preview.count.${key}`) ? t(`preview.count.${key}`) : key);
+    const counts = Object.entries(step.counts).map(([key, count]) => `${named(key)} ${number(count)}`);
     const times = step.previewed + step.skipped;
     if (times > 1) counts.unshift(t('preview.times', { text: number(times) }));
     return h(
@@ -159,7 +166,7 @@ function stepView(step, open) {
         h(
             'summary',
             null,
-            h('strong', null, step.elementId),
+            h('strong', null, name || step.elementId),
             ' ',
             h('span', { class: `sign is-${signs[step.outcome]}` }, t(`preview.${step.outcome}`)),
         ),
@@ -173,9 +180,10 @@ function stepView(step, open) {
 /**
  * @param {Draft} draft
  * @param {string | undefined} chosen the step at the cursor. If the report has it, the others are folded
+ * @param {{nameOf: (id: string) => string, close: () => void}} [model] for a drawn one
  * @returns {object | undefined}
  */
-export function dryRunCard({ trial, text }, chosen) {
+export function dryRunCard({ trial, text, isBundle }, chosen, model) {
     if (!trial) return undefined;
     const { state = 'RUNNING', latestJob, isTruncated, outputs } = trial.report ?? {};
     const steps = trial.report?.steps ?? [];
@@ -189,8 +197,12 @@ export function dryRunCard({ trial, text }, chosen) {
         h('h2', null, sign),
         trial.problem && h('p', { class: 'problem', role: 'alert' }, trial.problem),
         notes.filter(Boolean).map(note => h('p', { class: 'more' }, note)),
-        steps.map(step => stepView(step, !hasChosen || step.elementId === chosen || step.outcome === 'FAILED')),
+        steps.map(step => {
+            const isOpen = !hasChosen || step.elementId === chosen || step.outcome === 'FAILED';
+            return stepView(step, isOpen, model?.nameOf(step.elementId));
+        }),
         outputs && h('p', null, t('preview.outputs'), ' ', h('code', null, JSON.stringify(outputs))),
-        h('p', { class: 'more' }, link(t('preview.open'), linkTo('run', trial.key))),
+        h('p', { class: 'more' }, link(t('preview.open'), linkTo(isBundle ? 'run' : 'instance', trial.key))),
+        model && button(t('close'), model.close),
     );
 }

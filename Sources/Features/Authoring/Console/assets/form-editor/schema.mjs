@@ -74,6 +74,15 @@ function unused(form, stem) {
     return `${stem}_${number}`;
 }
 
+const proposed = new Set();
+
+/** All forms of a process share its variables, so a counter would give two fields the same one. */
+function newSuffix() {
+    const suffix = [...crypto.getRandomValues(new Uint8Array(6))].map(byte => (byte % 36).toString(36)).join('');
+    proposed.add(suffix);
+    return suffix;
+}
+
 const ownRow = (form, component) => (component.layout = { ...component.layout, row: unused(form, 'Row') });
 
 // Operations return the component to select.
@@ -87,13 +96,26 @@ export function addComponent(form, place, type, label) {
         type,
         layout: { row: unused(form, 'Row'), columns: null },
         id: unused(form, 'Field'),
-        ...(name && { [name]: unused(form, type) }),
+        ...(name && { [name]: `${type}_${newSuffix()}` }),
     };
     const isAfter = selected && !isContainer(selected.component);
     const holder = isAfter ? selected.holder : (selected?.component ?? form);
     holder.components = childrenOf(holder);
     holder.components.splice(isAfter ? selected.index + 1 : holder.components.length, 0, component);
     return component;
+}
+
+/**
+ * Lets the proposed variable of a new field follow its label, as in `urgent_k3f9ab`. One that something may read stays.
+ * @param {string} opened the file as it was opened
+ */
+function nameAfterLabel(form, component, label, opened) {
+    const name = isContainer(component) ? 'path' : 'key';
+    const [, suffix] = /^[a-z0-9_]+_([a-z0-9]{6})$/.exec(component[name] ?? '') ?? [];
+    if (!proposed.has(suffix) || opened.includes(suffix) || serialized(form).split(suffix).length > 2) return;
+    const plain = label.toLowerCase().replaceAll('ß', 'ss').normalize('NFD').replace(/\p{M}/gu, '');
+    const stem = (plain.match(/[a-z][a-z0-9]*/g) ?? [component.type]).slice(0, 3).join('_');
+    component[name] = `${stem}_${suffix}`;
 }
 
 export function removeComponent(form, place) {
@@ -292,9 +314,11 @@ export function propertiesAt(form, place) {
     });
 }
 
-export function setPropertyAt(form, place, name, value) {
+/** @param {string} [opened] see `nameAfterLabel` */
+export function setPropertyAt(form, place, name, value, opened = '') {
     const { entry, holder, rows } = rowsAt(form, place);
     rows.find(row => row[0] === name)[2].set(holder, value, entry, form);
+    if (name === 'label') nameAfterLabel(form, holder, value, opened);
     return holder;
 }
 
@@ -303,6 +327,7 @@ export class FormSession extends History {
     /** @throws {SyntaxError} */
     constructor(source) {
         super();
+        this.opened = source;
         this.enter({ source });
     }
 

@@ -122,14 +122,14 @@ function palette({ session, edit }) {
     return h('div', { class: 'former-palette', role: 'group', 'aria-label': t('modeler.palette') }, buttons);
 }
 
-function panel({ session: { form, place }, edit, draft }) {
+function panel({ session: { form, place, opened }, edit, draft }) {
     const { component } = schema.entryAt(form, place) ?? {};
     const properties = schema.propertiesAt(form, place);
     const context = contextOf(draft, [component?.id, component?.key, component?.type], properties);
     const shown = property => {
         const { name } = property;
         const set = (value, isTyping) =>
-            edit(next => schema.setPropertyAt(next, place, name, value), isTyping && `${place} ${name}`);
+            edit(next => schema.setPropertyAt(next, place, name, value, opened), isTyping && `${place} ${name}`);
         return h('div', { key: name }, control(property, set, context));
     };
     return h(

@@ -1,6 +1,9 @@
-// The properties that keep people from a user task. properties.mjs explains the rows.
+// The properties that make a user task an approval, and keep people from it.
+// properties.mjs explains the rows.
 
 import { t } from '../text.mjs';
+import { childOf } from './document.mjs';
+import { prune } from './kinds.mjs';
 import { attribute, extensions } from './settings.mjs';
 
 /** @typedef {import('./tree.mjs').Tag & {parent?: Tag}} Tag */
@@ -26,6 +29,17 @@ const wordFlag = (name, word) => ({
     },
 });
 
+const approval = {
+    control: 'flag',
+    /** @param {Tag} tag */
+    get: tag => Boolean(childOf(tag, extensions, 'thalweg:approval')),
+    /** @param {Tag} tag @param {boolean} isSet @param {any} document */
+    set(tag, isSet, document) {
+        const mark = document.ensure(tag, extensions, 'thalweg:approval');
+        if (!isSet) prune(mark, tag);
+    },
+};
+
 /** @param {Tag} tag @returns {Tag} */
 const processOf = tag => (tag.name === 'process' || !tag.parent ? tag : processOf(tag.parent));
 
@@ -38,6 +52,7 @@ export function exclusionRows(tag, document) {
     // A task that was deleted stays in the list, so that it can be cleared.
     const ids = [...new Set([...others, ...listed])].filter(id => id !== '*');
     return [
+        ['approval', undefined, approval],
         ['exclude-requester', undefined, wordFlag('requester', 'true')],
         ['exclude-approvers', undefined, wordFlag('approvers', '*')],
         ...ids.map(id => {

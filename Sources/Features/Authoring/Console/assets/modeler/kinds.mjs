@@ -35,6 +35,7 @@ const owners = {
     'zeebe:taskListeners': ['userTask'],
     'zeebe:priorityDefinition': ['userTask'],
     'thalweg:assignment': ['userTask'],
+    'thalweg:approval': ['userTask'],
     'thalweg:exclude': ['userTask'],
     'thalweg:serviceNode': ['serviceTask'],
     'thalweg:region': ['transaction'],

@@ -3,6 +3,7 @@
 import { isSubProcess } from '../diagram/model.mjs';
 import { spokenName } from '../diagram/scene.mjs';
 import { drawnShape } from '../diagram/shapes.mjs';
+import { dryRunCard } from '../editor/dry-run.mjs';
 import { findings } from '../editor/feedback.mjs';
 import { editorOf, tool, toolbar } from '../editor/history.mjs';
 import { h, remembering } from '../element.mjs';
@@ -182,5 +183,9 @@ export function modelerView(console, draft) {
         h('div', { class: 'modeler-sheet' }, canvas(modeler, draft)),
         panel(modeler),
         findings(draft, finding => modeler.select([finding.elementId])),
+        dryRunCard(draft, modeler.session.selection[0], {
+            nameOf: id => modeler.session.document.tags.get(id)?.get('name'),
+            close: modeler.redrawing(() => delete draft.trial),
+        }),
     );
 }

@@ -6,6 +6,10 @@ export const dryRunTexts = {
         'A dry run reads the real sources, and shows what each step would write. It deploys and writes nothing.',
         'Ein Probelauf liest die echten Quellen und zeigt, was jeder Schritt schreiben würde. Er ändert nichts.',
     ],
+    'preview.variables': [
+        'A JSON object. It may also hold the results of steps that a dry run skips, such as "approved": true.',
+        'Ein JSON-Objekt. Es darf auch Ergebnisse übersprungener Schritte enthalten, etwa "approved": true.',
+    ],
     'preview.started': ['The dry run has started.', 'Der Probelauf wurde gestartet.'],
     'preview.state.RUNNING': ['The dry run is in progress', 'Der Probelauf läuft'],
     'preview.state.COMPLETED': ['The dry run has completed', 'Der Probelauf ist abgeschlossen'],

@@ -142,6 +142,7 @@ export const modelerTexts = {
         'Zum Kopieren Schritte wählen. Pools und Lanes werden nicht kopiert.',
     ],
     'property.roles': ['Candidate roles', 'Kandidatenrollen'],
+    'property.approval': ['Offer Approve and Reject', 'Genehmigen und Ablehnen anbieten'],
     'property.exclude-requester': ['Exclude the requester', 'Antragsteller ausschließen'],
     'property.exclude-approvers': [
         'Exclude whoever completed any other task',

@@ -83,8 +83,13 @@ function failure(console, incident) {
     );
 }
 
-/** The error with which a `fail` step has ended the run. */
+/** The rejection, or the error of a `fail` step, that has ended the run. */
 function ending({ run, trace }) {
+    if (run.isRejected && trace.values.has('_rejection')) {
+        const { step, message } = JSON.parse(trace.values.get('_rejection')) ?? {};
+        const reason = h('p', null, String(message ?? ''));
+        return h('section', { class: 'card', key: 'ending' }, h('h2', null, t('runs.rejected', { step })), reason);
+    }
     const error = run.state === 'TERMINATED' && trace.values.get('_failure');
     if (!error) return false;
     const title = h('h2', null, t('runs.ended-failed'));

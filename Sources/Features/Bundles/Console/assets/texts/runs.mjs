@@ -8,6 +8,8 @@ export const runTexts = {
     'runstate.FAILED': ['Failed', 'Fehlgeschlagen'],
     'runstate.STOPPED': ['Failed, not ended', 'Fehlgeschlagen, nicht beendet'],
     'runstate.COMPLETED': ['Completed', 'Abgeschlossen'],
+    'runstate.REJECTED': ['Rejected', 'Abgelehnt'],
+    'runs.rejected': ['The run was rejected at {step}', 'Der Lauf wurde bei {step} abgelehnt'],
     'runstate.CANCELED': ['Cancelled', 'Abgebrochen'],
     'runstate.SUSPENDED': ['Suspended', 'Angehalten'],
     'runstate.PENDING': ['Not started', 'Nicht begonnen'],

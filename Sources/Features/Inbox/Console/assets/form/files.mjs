@@ -15,6 +15,7 @@ function pathOf(file, draft) {
     const { documentId, contentHash = '' } = file;
     const storeId = String(file.storeId ?? 'documents');
     const [collection] = storeId.split('@');
+    if (draft.namesFilesOnly) return undefined;
     if (collection === 'form-files') return `${draft.path}/files?${new URLSearchParams({ documentId })}`;
     if (!may(draft.console, 'DOCUMENT READ', collection)) return undefined;
     return `/v2/documents/${encodeURIComponent(documentId)}?${new URLSearchParams({ storeId, contentHash })}`;

@@ -101,7 +101,7 @@ function dynamicList(node, context) {
     );
 }
 
-/** Whether it is a bundle's approval, and no field of a form decides it. */
+/** Whether it is an approval, and no field of a form decides it. */
 const asksVerdict = draft => draft.form.approval?.includes('approved');
 
 function formButton(node, { draft, isLocked }) {
@@ -171,8 +171,9 @@ function verdict(draft, options) {
     };
     const disabled = draft.console.isBusy || draft.uploads.size > 0;
     const text = h('textarea', { class: 'task-comment', rows: 3, value: draft.values.comment ?? '', oninput });
+    const comment = field(t('form.optional', { label: t('tasks.comment') }), text, t('requests.comment-hint'));
     return [
-        asksComment && h('div', { key: 'comment' }, field(t('form.optional', { label: t('tasks.comment') }), text)),
+        asksComment && h('div', { key: 'comment' }, comment),
         h(
             'div',
             { class: 'actions', key: 'verdict' },

@@ -33,3 +33,6 @@ export function valueText(value, type = 'text') {
     const local = subtype && localMoment(value, subtype);
     return (local && momentTexts[subtype](local)) || value;
 }
+
+/** @param {{label: string, value: string, type: string}} detail */
+export const detailText = ({ label, value, type }) => [label, valueText(value, type)].filter(Boolean).join(': ');

@@ -12,4 +12,5 @@ export const pages = [
         section: 'work',
         order: 57,
     },
+    { name: 'request', isFor: ({ about }) => about?.hasLogin, parent: 'requests' },
 ];

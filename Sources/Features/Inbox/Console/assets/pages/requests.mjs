@@ -1,6 +1,7 @@
 // The instances that the reader has started, with their state and current step.
 
 import { h } from '../element.mjs';
+import { detailText } from '../form/values.mjs';
 import { listTable } from '../list-table.mjs';
 import { filterBar, pageAt, pager, setFilter } from '../lists.mjs';
 import { choice, heading, link, moment, stateSign } from '../parts.mjs';
@@ -18,9 +19,13 @@ import { t } from '../text.mjs';
  * @property {boolean} hasIncident
  * @property {string[]} steps
  * @property {?string} outcome
+ * @property {?string} ending
+ * @property {{label: string, value: string, type: string}[]} details
  * @property {string} startDate
  * @property {?string} endDate
  */
+
+export const requestsPath = '/thalweg/v1/inbox/requests';
 
 const states = new Map([
     ['open', { $in: ['ACTIVE', 'SUSPENDED'] }],
@@ -33,11 +38,22 @@ const sorts = {
     'requests.ended': 'endDate',
 };
 
-/** @param {any} console @param {OwnRequest} request */
-function nameOf(console, { processInstanceKey: key, processDefinitionId: id, processDefinitionName, businessId }) {
-    const name = processDefinitionName ?? id;
-    const title = mayOnInstances(console, 'READ', id) ? link(name, linkTo('instance', key)) : name;
-    return h('span', null, title, ' ', h('small', null, businessId ?? key));
+/** @param {OwnRequest} request */
+export const processName = request => request.processDefinitionName ?? request.processDefinitionId;
+
+/** @param {OwnRequest} request */
+export const titleOf = request => request.details.map(detailText).join(' · ') || processName(request);
+
+/** @param {OwnRequest} request */
+export const requestSign = ({ ending, hasIncident, state }) =>
+    ending ? stateSign(ending, 'step') : stateSign(hasIncident ? 'INCIDENT' : state);
+
+/** @param {OwnRequest} request */
+function nameOf(request) {
+    const { processInstanceKey: key, businessId, details } = request;
+    const note = details.length > 0 ? [processName(request), businessId] : [businessId ?? key];
+    const title = link(titleOf(request), linkTo('request', key));
+    return h('span', null, title, ' ', h('small', null, note.filter(Boolean).join(' · ')));
 }
 
 /** @param {any} console */
@@ -46,8 +62,8 @@ function view(console) {
     const options = [['', t('filter.any')], ...[...states.keys()].map(name => [name, t(`requests.${name}`)])];
     /** @type {{title: string, cell: (request: OwnRequest) => unknown}[]} */
     const columns = [
-        { title: t('requests.request'), cell: request => nameOf(console, request) },
-        { title: t('column.state'), cell: request => stateSign(request.hasIncident ? 'INCIDENT' : request.state) },
+        { title: t('requests.request'), cell: nameOf },
+        { title: t('column.state'), cell: requestSign },
         { title: t('requests.step'), cell: request => request.outcome ?? (request.steps.join(', ') || '–') },
         { title: t('column.started'), cell: request => moment(request.startDate, now) },
         { title: t('requests.ended'), cell: request => (request.endDate ? moment(request.endDate, now) : '–') },
@@ -71,6 +87,6 @@ function view(console) {
  * @param {{route: {query: {state: string, after: string, before: string, sort: string}}}} console
  */
 const load = (reader, { route: { query } }) =>
-    reader.search('/thalweg/v1/inbox/requests/search', { state: states.get(query.state) }, pageAt(query, 'startDate'));
+    reader.search(`${requestsPath}/search`, { state: states.get(query.state) }, pageAt(query, 'startDate'));
 
 export default { title: () => t('page.requests'), load, view, every: 10_000 };

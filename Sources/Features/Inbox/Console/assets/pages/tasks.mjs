@@ -8,7 +8,7 @@ import { formOf } from '../form/form.mjs';
 import { htmlOf } from '../form/markdown.mjs';
 import { externalLink, sanitized } from '../form/sanitizer.mjs';
 import { StoredDraft } from '../form/stored.mjs';
-import { valueText } from '../form/values.mjs';
+import { detailText } from '../form/values.mjs';
 import { listTable } from '../list-table.mjs';
 import { byPlace, filterBar, filterOf, pager, pageSize, setFilter, textFilter } from '../lists.mjs';
 import { timeZone } from '../locale.mjs';
@@ -152,8 +152,6 @@ function due({ dueDate, completionDate }, now, isInList) {
 }
 
 /** One of the values that tell similar tasks apart. */
-const detailText = ({ label, value, type }) => [label, valueText(value, type)].filter(Boolean).join(': ');
-
 const candidatesOf = task => [...task.candidateGroups, ...(task.candidateRoles ?? [])].join(', ');
 
 function taskRow(console, task) {
