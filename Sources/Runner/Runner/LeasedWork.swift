@@ -182,7 +182,7 @@ struct LeasedWork: JobWork {
         } catch let unknown as OutcomeUnknown {
             // With its beginning on record, the cluster raises an incident unless the step may be repeated.
             guard !reporter.isOnRecord else { return Self.released(unknown.reason) }
-            return .failure(JobFailure("NETWORK", unknown.reason + JobFailure.possibleEffect, isFinal: true))
+            return .failure(JobFailure("CONNECTION", unknown.reason + JobFailure.possibleEffect, isFinal: true))
         } catch {
             // Work that fails for lack of a lease has not failed.
             guard Attempt.now < attempt.leaseEnd else { return Self.leaseOver }
