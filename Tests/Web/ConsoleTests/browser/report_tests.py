@@ -18,7 +18,8 @@ class ReportTests(BrowserTest):
     def test_from_an_empty_server_to_a_run_a_schedule_and_the_audit_log(self):
         node = self.enterContext(Node("--auth"))
         page = self.open(node, user="ada")
-        expect(page.locator(".first-step strong")).to_have_text(["Run an example", "Draw a process", "Write a bundle"])
+        steps = ["Run an example", "Draw a process", "Start from a template"]
+        expect(page.locator(".first-step strong")).to_have_text(steps)
         expect(page.locator(".production .sign")).to_have_text(["To do"] * 4)
         self.look(page, "first")
         page.get_by_role("button", name="Run an example").click()

@@ -5,6 +5,7 @@ import { h } from '../element.mjs';
 import { button } from '../parts.mjs';
 import { actionOfJob, fieldOfJob, typeOfAction } from '../steps/declarations.mjs';
 import { folded, formView, newMemory } from '../steps/form.mjs';
+import { inlineText } from '../steps/inputs.mjs';
 import { purposeOf, purposesOf, titleOf } from '../steps/purposes.mjs';
 import { referenceOf } from '../steps/reference.mjs';
 import { askForPurpose } from '../steps/search.mjs';
@@ -102,7 +103,7 @@ export function jobForm({ console, draft, session, edit }, id) {
         'div',
         { class: 'step-arguments', key: 'arguments', role: 'group', 'aria-label': t('steps.arguments') },
         formView(step, fieldOfJob(job)),
-        h('p', { class: 'more' }, t('steps.syntax-model')),
+        h('p', { class: 'more' }, inlineText(t('steps.syntax-model'))),
         folded(step, 'reference', t('steps.reference'), () => referenceOf(action, job)),
     );
 }

@@ -63,7 +63,7 @@ function view({ totalItems }, console) {
             { class: 'editor-tiles', key: 'first' },
             mayOnInstances(console, 'CREATE', exampleName) && tile('button', 'example', 'M10 6l16 10-16 10z', run),
             tile('a', 'model', 'M3 4h12v9H3zM15 8h7V15M22 15l7 7-7 7-7-7z', { href: linkTo('editor', 'new-model') }),
-            tile('a', 'bundle', 'M5 8h2m5 0h15M5 16h2m5 0h11M5 24h2m5 0h15', { href: linkTo('editor', 'new-bundle') }),
+            tile('a', 'bundle', 'M5 8h2m5 0h15M5 16h2m5 0h11M5 24h2m5 0h15', { href: linkTo('editor') }),
         ),
     };
 }

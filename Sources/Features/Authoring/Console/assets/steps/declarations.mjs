@@ -47,7 +47,8 @@ function declared({ form, type, ...rest }) {
 function either(variants) {
     const isStructure = (/** @type {Field} */ { kind }) => ['list', 'map', 'object', 'steps'].includes(kind);
     const [first, ...others] = variants.filter(one => !isStructure(one));
-    const scalar = others.length === 0 ? first : { ...first, kind: first.kind === others[0].kind ? first.kind : 'any' };
+    const isText = [first, ...others].every(one => ['text', 'words'].includes(one?.kind));
+    const scalar = others.length === 0 ? first : { ...first, kind: isText ? 'text' : 'any' };
     const all = [scalar, ...variants.filter(isStructure)].filter(Boolean);
     return all.length > 1 ? { name: '', kind: 'either', variants: all } : (all[0] ?? anything);
 }

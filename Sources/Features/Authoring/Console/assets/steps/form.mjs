@@ -33,8 +33,11 @@ import { stepPanels } from './panels.mjs';
  * @property {(path: Path) => string | undefined} [aliasAt] the text of an alias
  * @property {(path: Path) => void} [showSource]
  * @property {(path: Path) => void} [addStep] to the list at this path
- * @typedef {{purpose: import('./purposes.mjs').Purpose, first: Map<string, string[]>, open: Map<string, boolean>}}
- *     Memory is kept while a step is shown, so that no field moves while somebody types in it
+ * @typedef {object} Memory is kept while a step is shown, so that no field moves while somebody types in it
+ * @property {import('./purposes.mjs').Purpose} purpose
+ * @property {Map<string, string[]>} first the members of each object that are not folded
+ * @property {Map<string, boolean>} open
+ * @property {Map<string, unknown>} replaced what a field had before it was switched to or from an expression
  * @typedef {object} Slot a field at its place
  * @property {Step} step
  * @property {Field} field
@@ -57,7 +60,7 @@ const mapOfAny = { name: '', kind: 'map', items: anything };
 const shapes = { list: 'list', steps: 'list', map: 'object', object: 'object' };
 
 /** @type {(purpose: import('./purposes.mjs').Purpose) => Memory} */
-export const newMemory = purpose => ({ purpose, first: new Map(), open: new Map() });
+export const newMemory = purpose => ({ purpose, first: new Map(), open: new Map(), replaced: new Map() });
 
 /** @type {(start: Path, path: Path) => boolean} */
 export const begins = (start, path) => start.every((key, index) => String(key) === String(path[index]));
@@ -107,7 +110,9 @@ function head(slot, switcher, tag = 'label') {
     const { field, id } = slot;
     const mark = field.isRequired && h('span', { class: 'needed', 'aria-hidden': 'true' }, '*');
     const label = h(tag, tag === 'label' ? { for: id } : { id: `${id}-label` }, labelOf(slot));
-    return h('div', { class: 'field-head' }, label, mark, h('code', { 'aria-hidden': 'true' }, field.name), switcher);
+    // Findings and the reference use the name.
+    const name = labelOf(slot).toLowerCase() !== field.name && h('code', { 'aria-hidden': 'true' }, field.name);
+    return h('div', { class: 'field-head' }, label, mark, name, switcher);
 }
 
 /** @type {(slot: Slot, source?: string) => object} What the form cannot express is shown as it is written. */
@@ -278,7 +283,10 @@ function variantTool(slot, variants, chosen) {
 /** @type {(slot: Slot, isOn: boolean) => object} switches between a choice or structure, and an expression */
 function formulaTool(slot, isOn) {
     const onclick = () => {
-        slot.set(isOn ? undefined : '=');
+        const { replaced } = slot.step.memory;
+        const other = replaced.get(slot.name);
+        replaced.set(slot.name, slot.value);
+        slot.set(other ?? (isOn ? undefined : '='));
         focus(slot.name);
     };
     const title = t('steps.formula', { label: slot.rowLabel ?? labelOf(slot) });
@@ -327,7 +335,7 @@ function fieldView(given) {
     const switcher = variants ? variantTool(slot, variants, field) : hasFormula && formulaTool(slot, isOther);
     if (!isText && !isChoice && !isOther) return structureView(slot, switcher);
     const input = isChoice && !isOther ? choiceInput(slot) : textInput(slot);
-    const isWide = isLong(field) || field.kind === 'expression';
+    const isWide = isLong(field) || field.kind === 'expression' || field.name === 'subject';
     return h(
         'div',
         { class: `step-field${isWide || path.length === 0 ? ' is-wide' : ''}`, key: name },

@@ -180,7 +180,7 @@ export function textInput(slot) {
             warning && h('p', { class: 'field-note is-warning' }, warning),
         ];
     }
-    const isCode = ['script', 'sql', 'expression'].includes(field.kind) || /^=|^</.test(text);
+    const isCode = ['script', 'sql', 'expression'].includes(field.kind) || text.startsWith('=');
     return expressionField(step.draft, {
         ...common(slot),
         value: text,

@@ -35,6 +35,7 @@ const icons = {
     formula: 'M18 5H6l7 7-7 7h12',
     terminal: 'M3 5h18v14H3zM7 10l3 2-3 2M12 15h5',
     plug: 'M9 3v5M15 3v5M6 8h12v3a6 6 0 0 1-12 0zM12 17v4',
+    lock: 'M5 11h14v9H5zM8 11V8a4 4 0 0 1 8 0v3',
     play: 'M7 4l13 8-13 8z',
     settings: 'M4 7h16M4 17h16M9 4v6M15 14v6',
 };
@@ -69,6 +70,8 @@ const table = {
         ['download', 'file', 'web', 'fetched', { action: 'download', connection: '' }, remote, 'action=download'],
         ['upload', 'file', 'web', 'uploaded', { action: 'upload', connection: '' }, remote, 'action=upload'],
         ['archive', 'file', 'folder', 'packed', { action: 'archive' }, paths, 'action=archive'],
+        ['encrypt', 'file', 'lock', 'encrypted', { action: 'encrypt', connection: '' }, remote, 'action=encrypt'],
+        ['decrypt', 'file', 'lock', 'decrypted', { action: 'decrypt', connection: '' }, remote, 'action=decrypt'],
         ['file', 'file', 'folder', 'moved', { action: 'move' }, `${paths} content pattern`],
         ['pdf', 'pdf', 'file', 'document', {}, 'html data saveTo'],
         ['object', 'object', 'database', 'stored', { action: 'put' }, 'action collection name value filter'],
@@ -81,6 +84,7 @@ const table = {
     systems: [
         ['http', 'http', 'web', 'response', {}, 'connection url method body'],
         ['shell', 'shell', 'terminal', 'ran', {}, 'script arguments output'],
+        ['ssh', 'ssh', 'terminal', 'remote', { connection: '' }, 'connection script arguments output'],
         ['message', 'message', 'mail', 'told', {}, 'name correlationKey variables'],
         ['emit', 'emit', 'bell', 'emitted', {}, 'type data'],
         ['job', 'job', 'plug', 'work', '', ''],
@@ -96,7 +100,7 @@ const table = {
         ['parallel', 'parallel', 'branch', 'together', [], ''],
         ['race', 'race', 'branch', 'first', [], ''],
         ['steps', 'steps', 'folder', 'group', [], ''],
-        ['lock', 'lock', 'clock', 'locked', {}, 'name action'],
+        ['lock', 'lock', 'lock', 'locked', {}, 'name action'],
         ['fail', 'fail', 'bell', 'failed', { code: '' }, 'code message'],
     ],
 };

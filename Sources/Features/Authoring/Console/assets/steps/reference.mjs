@@ -10,7 +10,7 @@ import { inlineText } from './inputs.mjs';
 /** The headings in the reference of bundles. */
 export const headings = new Map(
     Object.entries({
-        '': 'Values',
+        '': 'Inputs',
         job: 'Jobs for your own workers',
         call: 'Calls',
         service: 'Services',

@@ -10,6 +10,7 @@ import { isObject } from '../yaml/write.mjs';
 import { actionsIn, fieldOfBundle, fieldsOfStep, typeOfAction } from './declarations.mjs';
 import { edit, notesIn, partOf } from './editing.mjs';
 import { begins, fieldGrid, folded, formView, memberView, newMemory, setCount, strangeView } from './form.mjs';
+import { inlineText } from './inputs.mjs';
 import { stepsOf, withoutStep, withStep } from './outline.mjs';
 import { pagePanels } from './panels.mjs';
 import { aboutOf, icon, purposeOf, purposesOf, titleOf } from './purposes.mjs';
@@ -58,7 +59,7 @@ export function pageOf(console, draft) {
 function choose(console, chosen) {
     console.change({ chosen, memories: undefined });
     const form = document.querySelector('.step-form');
-    form?.scrollTo(0, 0);
+    for (const column of document.querySelectorAll('.step-form, .step-aside')) column.scrollTo(0, 0);
     if (form && form.getBoundingClientRect().top > innerHeight / 2) form.scrollIntoView();
 }
 
@@ -163,7 +164,7 @@ function stepForm(page, listed) {
             { class: 'step-arguments', key: `arguments ${path}` },
             formView(step, fields.value),
             fieldGrid([parts.map(one => memberView(outer, one)), strange.map(key => strangeView(outer, key))]),
-            h('p', { class: 'more' }, t('steps.syntax-bundle', { template: '${{ name }}' })),
+            h('p', { class: 'more' }, inlineText(t('steps.syntax-bundle', { template: '${{ name }}' }))),
         ),
         h(
             'div',

@@ -3,7 +3,7 @@
 const text = `name: purchase-approval
 title: Purchase request
 inputs:
-  item: {type: string, description: What is to be bought.}
+  article: {type: string, description: What is to be bought.}
   amount: {type: number, description: What it costs.}
 steps:
   - id: review
@@ -12,7 +12,7 @@ steps:
       roles: [admin]
       instructions: Please check whether the budget allows this.
     with:
-      item: =item
+      article: =article
       amount: =amount
   # After a rejection, no later step runs.
   - id: filed
@@ -22,7 +22,7 @@ steps:
       collection: purchases
       name: \${{ uuid() }}.json
       value:
-        item: =item
+        article: =article
         amount: =amount
 `;
 

@@ -101,10 +101,10 @@ export const authoringTexts = {
         'Model tasks for people and services in BPMN, with forms and decisions.',
         'Aufgaben für Menschen und Dienste in BPMN modellieren, mit Formularen und Entscheidungen.',
     ],
-    'first.bundle': ['Write a bundle', 'Bundle schreiben'],
+    'first.bundle': ['Start from a template', 'Mit einer Vorlage beginnen'],
     'first.bundle-about': [
-        'List jobs in YAML, such as scripts, SQL and file transfers.',
-        'Jobs in YAML auflisten, etwa Skripte, SQL und Dateiübertragungen.',
+        'Import a file, export a query or mail a report.',
+        'Eine Datei importieren, eine Abfrage exportieren oder einen Bericht versenden.',
     ],
     'page.forms': ['Forms', 'Formulare'],
     'page.decisions': ['Decisions', 'Entscheidungen'],

@@ -48,12 +48,12 @@ export const steps = {
     'steps.formula': ['Compute with an expression: {label}', 'Mit einem Ausdruck berechnen: {label}'],
     'steps.is-feel': ['Write FEEL, without = before it.', 'Schreiben Sie FEEL, ohne = davor.'],
     'steps.syntax-bundle': [
-        'A field takes a fixed value, an expression like =name, or a text with {template} in it.',
-        'Ein Feld nimmt einen festen Wert, einen Ausdruck wie =name oder einen Text mit {template} darin.',
+        'A field takes a fixed value, an expression like `=name`, or a text with `{template}` in it.',
+        'Ein Feld nimmt einen festen Wert, einen Ausdruck wie `=name` oder einen Text mit `{template}` darin.',
     ],
     'steps.syntax-model': [
-        'A field takes a fixed value, or an expression like ="Order " + string(id).',
-        'Ein Feld nimmt einen festen Wert oder einen Ausdruck wie ="Auftrag " + string(id).',
+        'A field takes a fixed value, or an expression like `="Order " + string(id)`.',
+        'Ein Feld nimmt einen festen Wert oder einen Ausdruck wie `="Auftrag " + string(id)`.',
     ],
     'steps.raw': [
         'The form has no field for this. It stays as it is written.',
