@@ -6,9 +6,9 @@ import threading
 import unittest
 from http.server import BaseHTTPRequestHandler, HTTPServer
 
-import pyarrow.parquet
 from ceremonies import Ceremonies, flows, process
 from harness import PROJECT, Api, wait_for
+from lakes import Reader, flush
 
 OWN = "/thalweg/v1"
 GUIDE = re.search(r"```yaml\n(name: payout.*?)```", (PROJECT / "docs/guides/privacy.md").read_text(), re.DOTALL)[1]
@@ -46,7 +46,8 @@ class Login(BaseHTTPRequestHandler):
 class SensitiveValues(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
-        cls.site = Ceremonies(cls.addClassCleanup, nodes=1, options=["--lake", "lake", "--lake-every", "1s"], runner=True)
+        cls.reader = Reader(cls.addClassCleanup)
+        cls.site = Ceremonies(cls.addClassCleanup, nodes=1, options=["--lake", "lake", "--lake-every", "1h"], runner=True)
         cls.api = cls.site.api
 
     def start(self, name, **variables):
@@ -73,16 +74,13 @@ class SensitiveValues(unittest.TestCase):
         events, page = [], {"cursor": "earliest"}
         while (page := self.api.call("POST", f"{OWN}/events/read", {"after": page["cursor"], "limit": 1000}))["items"]:
             events += page["items"]
-
-        def lake():
-            text = str([pyarrow.parquet.read_table(file).to_pylist() for file in self.site.root.glob("**/lake/[ev]*/*=*/*.parquet")])
-            return control in text and text
-
+        flush(self.api)
+        lake = [self.reader("sql", self.site.root / "lake", f"SELECT COLUMNS(*)::TEXT FROM {name}") for name in ("variables", "events", "incidents")]
         searches = [self.api.call("POST", f"{path}/search", {"page": {"limit": 1000}}) for path in SEARCHES]
-        for place, text in [("events", str(events)), ("searches", str(searches)), ("lake", wait_for("the lake", lake))]:
+        for place, text in [("events", str(events)), ("searches", str(searches)), ("lake", str(lake))]:
             self.assertIn(control, text, place)
             for marker in markers:
-                self.assertEqual(re.findall(f".{{0,200}}{marker}", text), [], place)
+                self.assertEqual([text[max(0, hit.start() - 300) : hit.end()] for hit in re.finditer(marker, text)], [], place)
 
     def test_a_login_needs_no_declaration(self):
         server = HTTPServer(("127.0.0.1", 0), Login)
