@@ -47,7 +47,7 @@ class SensitiveValues(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
         cls.reader = Reader(cls.addClassCleanup)
-        cls.site = Ceremonies(cls.addClassCleanup, nodes=1, options=["--lake", "lake", "--lake-every", "1h"], runner=True)
+        cls.site = Ceremonies(cls.addClassCleanup, nodes=1, options=["--lake", "lake", "--lake-every", "1h", "--runner-allow-command", "/bin/echo"], runner=True)
         cls.api = cls.site.api
 
     def start(self, name, **variables):
@@ -96,7 +96,7 @@ steps:
   - {{id: login, http: {{url: "{url}", method: POST, body: {{user: =user, password: =word}}}}}}
   - {{id: header, set: "Bearer ${{{{ login.body.token }}}}"}}
   - {{id: get, http: {{url: "{url}", headers: {{Authorization: =header}}}}}}
-  - {{id: say, shell: [echo, spoken, =login.body.token, =word]}}
+  - {{id: say, shell: [/bin/echo, spoken, =login.body.token, =word]}}
 outputs: {{expires: =login.body.expires, greeting: =get.body.greeting}}
 """
         run = self.site.run_bundle(text, user="ada-the-user", word="open-sesame-1")
