@@ -188,6 +188,15 @@ def latest(site, model):
 
 recipe(r"/bundles/.*/(inputs|source)")(lambda site, _: Sample([latest(site, "plain")]))
 recipe("processInstanceKey}/deletion")(lambda site, _: Sample([start(site, "instant")], {}))
+simple("POST /thalweg/v1/retentions", body={"processDefinitionId": "instant", "retentionMilliseconds": None})
+
+
+@recipe(r"POST /thalweg/v1/erasures|/erasures/\{erasureKey}")
+def erasure(site, _):
+    body = {"processInstanceKeys": [start(site, "instant")]}
+    return Sample(body=body) if "POST" in site.operation else Sample([site.post(f"{OWN}/erasures", **body)["erasureKey"]])
+
+
 recipe("Key}/rebinding")(lambda site, _: Sample([start(site, "steered")], {"elementId": "a"}))
 CHANGE = {"reason": "a", "edits": [{"operation": "INSERT", "elementId": "catering", "after": "register"}]}
 recipe("POST .*Key}/changes")(lambda site, _: Sample([start(site, "event")], CHANGE))

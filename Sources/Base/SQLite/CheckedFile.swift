@@ -204,6 +204,11 @@ extension CheckedFile.Guard {
         // SQLite's buffer must not be modified.
         let page = self.memory(count)
         page.copyMemory(from: input, byteCount: count)
+        UnusedSpace.clear(in: page, count: count, isFirst: offset == 0) {
+            var size: sqlite3_int64 = 0
+            return self.base.pointee.pMethods.pointee.xFileSize?(self.base, &size) == SQLITE_OK
+                && size / Int64(count) < UnusedSpace.pageLimit
+        }
         PageChecksum.store(in: page, count: count, number: UInt64(offset / Int64(count)) + 1)
         return write?(self.base, page, Int32(count), offset) ?? SQLITE_IOERR
     }

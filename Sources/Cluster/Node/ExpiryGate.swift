@@ -1,5 +1,7 @@
 import Basics
+import StateStore
 import Synchronization
+import System
 
 /// Gives the node's services a short time to catch up before history is deleted. Concurrent requests share a round.
 ///
@@ -32,6 +34,20 @@ final class ExpiryGate: Sendable {
     func stop() {
         state.withLock { $0.task.take() }?.cancel()
         state.withLock { $0.services = [] }
+    }
+
+    /// Empty while they do not run.
+    var services: [any NodeService] { state.withLock { $0.services } }
+
+    /// Tells all services that these instances are about to be overwritten, and repeats that until each has succeeded.
+    ///
+    /// - Returns: false if the task was cancelled.
+    func announce(_ deletions: [Deletion]) async -> Bool {
+        await waitUntil(pause: .seconds(1)) {
+            let services = self.services
+            for service in services { guard (try? await service.prepare(for: deletions)) != nil else { return false } }
+            return !services.isEmpty && !Task.isCancelled
+        }
     }
 
     /// From which time on some service has not read a group's events; nil if all are done.

@@ -280,7 +280,9 @@ final class GroupLoop: @unchecked Sendable {
         case .survey:
             let held = min(connections.heldIndex(runner.group), runner.logHolds.heldIndex(now: clock.now))
             let needed = (history: runner.historyIndex.withLock { $0 }, held: held)
-            results.append(.surveyed(try files.survey(history: needed.history, held: needed.held)))
+            var survey = try files.survey(history: needed.history, held: needed.held)
+            survey.unwanted = runner.unwantedIndex.withLock { $0 }
+            results.append(.surveyed(survey))
         case .commitDurably: files.state.requestDurableCommit()
         case .cutLog(let index): try files.cutLog(through: index, members: replica.configuration)
         case .leadershipEnded: runner.requests.notify(.leadershipEnded)

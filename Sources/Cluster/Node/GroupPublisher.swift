@@ -22,6 +22,7 @@ struct GroupPublisher {
     /// The sleep status that was last published to the dispatcher; nil before the first time.
     private var wasAsleep: Bool?
     private let observers: [any StateObserver]
+    private let deletions = PendingDeletions.Watch()
     private let runner: GroupRunner
     private let host: GroupHost
     private let files: GroupStorage
@@ -47,13 +48,14 @@ struct GroupPublisher {
 
     /// Lets observers catch up before a linearizable read is answered.
     func prepareRead() {
-        guard runner.group == .cluster || !observers.isEmpty else { return }
+        guard runner.group == .cluster || !observers.isEmpty else { return notifyObservers() }
         runner.vitals.lastReadIndex.withLock { [applied = replica.appliedIndex] in $0 = applied }
         notifyObservers()
     }
 
     private func notifyObservers() {
-        guard !observers.isEmpty, replica.damage == nil else { return }
+        guard replica.damage == nil else { return }
+        if runner.group != .cluster { deletions.update(runner.deletions, from: files) }
         let observed = ObservedReplica(
             state: files.state,
             appliedIndex: replica.appliedIndex,

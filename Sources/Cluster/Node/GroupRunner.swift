@@ -26,6 +26,9 @@ package final class GroupRunner: Sendable {
     private let topologies = Mutex<(own: GroupTopology, elsewhere: GroupTopology?)>((GroupTopology(), nil))
     /// The history still needs the entries after this index; `.max` for a group without a history.
     let historyIndex = Mutex<LogIndex>(.max)
+    package let deletions = PendingDeletions()
+    /// See `LogSurvey.unwanted`.
+    let unwantedIndex = Mutex(LogIndex.zero)
     /// The log entries that backups still need.
     let logHolds = LogHolds()
     /// Another member's state, fetched to replace a damaged one.

@@ -43,6 +43,7 @@ final class HistoryRunner: Sendable {
         let eraser: HistoryEraser
         let indexer: HistoryIndexer
         let readers: ReaderPool
+        var sweep: DeletionSweep?
         /// Whether a round has run since the last periodic check.
         var wasBusy = false
 
@@ -60,6 +61,7 @@ final class HistoryRunner: Sendable {
     private let clock: NodeClock
     private let damages: DamageMonitor
     private let gate: ExpiryGate
+    private let installation: Installation
     private let logger: Logger
     private let state: Mutex<State>
     /// The state and history of a new snapshot.
@@ -76,6 +78,7 @@ final class HistoryRunner: Sendable {
         clock: NodeClock,
         _ damages: DamageMonitor,
         _ gate: ExpiryGate,
+        _ installation: Installation,
         logger: Logger
     ) {
         state = Mutex(State(generation: generation))
@@ -85,6 +88,8 @@ final class HistoryRunner: Sendable {
         self.clock = clock
         self.damages = damages
         self.gate = gate
+        self.installation = installation
+        runner.deletions.reset(generation: generation)
         self.logger = logger
     }
 
@@ -120,6 +125,7 @@ final class HistoryRunner: Sendable {
 
     /// Switches to another state and its history.
     func switchTo(live: StateFile, folder: HistoryFolder, generation: UInt64) {
+        runner.deletions.reset(generation: generation)
         replacement.request((live, folder, generation))
         wake()
     }
@@ -198,6 +204,7 @@ final class HistoryRunner: Sendable {
             try archiver.switchTo(live: live, folder: folder)
             eraser.switchTo(live: live, folder: folder)
             work.indexer.switchTo(folder: folder)
+            work.sweep = nil
             state.withLock { $0.generation = generation }
         }
         if let damage = archiver.damage { throw damage }
@@ -219,7 +226,21 @@ final class HistoryRunner: Sendable {
         }
         let isExpiring = try expire(archiver, groupTime: snapshot.groupTime, readers: readers)
         // Erase last, so that its failure does not block the other steps.
-        return try eraser.erase() > 0 || eraser.hasWorkLeft || isExpiring
+        return try sweep(work, now: now) || isExpiring
+    }
+
+    private func sweep(_ work: Work, now: GroupTime) throws -> Bool {
+        let sweep = work.sweep ?? DeletionSweep(work.eraser, readers: work.readers, installation, gate)
+        work.sweep = sweep
+        defer {
+            let (eraser, generation) = (work.eraser, state.withLock { $0.generation })
+            runner.deletions.note(
+                done: eraser.lastErased,
+                unsettledSince: eraser.unsettledSince,
+                generation: generation
+            )
+        }
+        return try sweep.work(latest: runner.deletions.progress.latest, archived: work.archiver.appliedIndex, now: now)
     }
 
     /// Deletes expired partitions once the node's services have had their chance to read them. Those with unread events

@@ -213,6 +213,7 @@ struct NodeParts: Sendable {
             clock: base.clock,
             base.damages,
             base.expiry,
+            base.configuration.installation,
             logger: base.logger
         )
         try history.start(

@@ -139,6 +139,9 @@ package protocol DurableLog: AnyObject, Sendable {
     /// - Returns: whether those files are gone. If not, call it again later.
     func repair(pause: () throws -> Void) throws -> Bool
 
+    /// Replaces all files like `repair`, so that none keeps the bytes of compacted entries.
+    func purge(pause: () throws -> Void) throws -> Bool
+
     /// Finishes writes in progress and closes the files. Every later call throws `.closed`.
     func close()
 }

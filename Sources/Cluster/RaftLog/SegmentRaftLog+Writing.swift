@@ -51,12 +51,22 @@ extension SegmentRaftLog {
         }
     }
 
+    package func purge(pause: () throws -> Void) throws -> Bool {
+        try self.withStore { try $0.retireSegments() }
+        return try self.repair(pause: pause)
+    }
+
     private func repairStep() throws -> SegmentStore.Repair {
+        try self.withStore { try $0.repair(self.heads) } ?? .waits
+    }
+
+    /// Takes the turn for a step of maintenance.
+    private func withStore<Value>(_ body: (SegmentStore) throws -> Value) throws -> Value? {
         self.awaitTurn()
         defer { self.passTurn() }
         try self.lock.withLock { try self.checkUsable() }
         do {
-            return try self.store?.repair(self.heads) ?? .waits
+            return try self.store.map(body)
         } catch {
             let error = RaftLogError(wrapping: error)
             if error.code != .diskFull { self.fail(error) }

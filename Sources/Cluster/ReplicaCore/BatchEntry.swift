@@ -118,8 +118,12 @@ package enum BatchEntry {
     /// The group time of a payload; nil for the empty one a new leader writes, and for a marker.
     package static func time(of payload: [UInt8]) throws -> GroupTime? {
         guard !payload.isEmpty, !MarkerEntry.isMarker(payload) else { return nil }
+        return try header(of: payload).time
+    }
+
+    package static func header(of payload: [UInt8]) throws -> Header {
         var reader = ByteReader(payload)
-        return try readHeader(&reader).time
+        return try readHeader(&reader)
     }
 
     private static func readHeader(_ reader: inout ByteReader) throws -> Header {

@@ -132,6 +132,12 @@ package protocol ExpiringRuntime: ModuleRuntime {
     var mayExpire: Bool { get set }
 }
 
+/// A runtime whose module keeps values of instances in rows that do not move to the history with them.
+package protocol InstanceDataKeeper: ModuleRuntime {
+    /// Called in the instance's group when it is deleted.
+    func dropData(ofRoot root: Key, in transaction: Transaction) throws
+}
+
 /// A runtime that can keep a command's answer until other groups have done their part. It then sends it as an effect.
 package protocol AnswerKeeper: ModuleRuntime {
     /// For reading stored answers. Set by the machine.

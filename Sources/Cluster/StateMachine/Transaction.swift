@@ -98,6 +98,11 @@ package final class Transaction {
 
     package func release(_ effect: Effect) { effects.append(effect) }
 
+    /// See `InstanceDataKeeper`.
+    package func dropData(ofRoot root: Key) throws {
+        for case let keeper as any InstanceDataKeeper in runtimes { try keeper.dropData(ofRoot: root, in: self) }
+    }
+
     /// A module's runtime in this group.
     ///
     /// - Throws: `ExecutionFault` if there is none.

@@ -38,7 +38,9 @@ package final class PinnedSnapshot: @unchecked Sendable {
         guard let history else { return }
         if let damage = history.damages.first { throw damage }
         while try Self.appliedIndex(of: history) < summary.position.appliedIndex { try waitForHistory() }
-        for partition in history.partitions { try pin(partition, of: history, mayLink: mayLink) }
+        // The newest first: a copy that lacks a deleted instance's rows must also lack the values in its events.
+        for partition in history.partitions.reversed() { try pin(partition, of: history, mayLink: mayLink) }
+        files[1...].reverse()
     }
 
     /// The last entry of the event stream that is durable.

@@ -160,8 +160,8 @@ package final class SQLiteState: TransactionalState, ScheduleReader {
         options: StateOptions,
         openReader: () throws -> Database
     ) throws {
-        // Overwriting deleted rows with zeros protects nothing here and costs page writes. Distributions turn it on.
-        try database.execute("PRAGMA secure_delete=OFF; PRAGMA trusted_schema=OFF")
+        // An instance may be deleted long after its rows have left, when nothing tells any more where they were.
+        try database.execute("PRAGMA secure_delete=ON; PRAGMA trusted_schema=OFF")
         if file != nil { try schema.prepare(database, progress: options.progress) }
         self.savedLevel = Schema.featureLevel(at: try database.userVersion())
         self.schema = schema

@@ -32,8 +32,11 @@ package struct StateFile: Hashable, Sendable {
 
     /// Copies committed pages from the write-ahead log into the database, as far as readers allow.
     ///
+    /// - Parameter empties: also empties the log, which blocks the writer for a moment.
+    /// - Returns: whether no reader or writer was in the way.
     /// - Throws: `SQLiteError`.
-    func checkpoint() throws {
+    @discardableResult
+    package func checkpoint(empties: Bool = false) throws -> Bool {
         let options = DatabaseOptions(
             access: .readWrite,
             synchronous: .normal,
@@ -41,6 +44,10 @@ package struct StateFile: Hashable, Sendable {
             autocheckpointPages: 0,
             vfs: vfs
         )
-        try Database(path: path, options: options).checkpoint(.passive)
+        let database = try Database(path: path, options: options)
+        let result = try database.checkpoint(.passive)
+        guard empties else { return result.isComplete }
+        try database.execute("PRAGMA busy_timeout=100")
+        return try database.checkpoint(.truncate).isComplete
     }
 }

@@ -19,6 +19,11 @@ package struct EventsFeature: Feature {
         }
     }
 
+    package func erasing(_ keys: Set<Key>, from events: [Event]) throws -> [Event]? {
+        var eraser = ValueEraser(keys)
+        return try eraser.erase(from: events)
+    }
+
     package func nodeService(on node: NodeContext) -> (any NodeService)? { EventReader(node) }
 }
 

@@ -9,6 +9,7 @@ import DataTypesFeature
 import DecisionsFeature
 import DoctorFeature
 import DrillsFeature
+import ErasureFeature
 import EventsFeature
 package import FeatureKit
 import FleetFeature
@@ -53,6 +54,7 @@ package let installedFeatures: [any Feature] = [
     SchedulesFeature(),
     SubscriptionsFeature(trigger: DeliverEvents.self),
     LakeFeature(),
+    ErasureFeature(),
     ObjectsFeature(),
     WebDAVFeature(),
     InboxFeature(),

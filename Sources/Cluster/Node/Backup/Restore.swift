@@ -143,7 +143,14 @@ package enum Restore {
         let lost = LostPeriod(after: restored, effects)
         progress("saving")
         let trial = isTrial ? optionRoles : nil
-        try restored.announce(lostFrom: restored.time, knownUntil: lost.knownUntil, trial: trial, in: data)
+        let notes = try BackupNotes(beside: backup, in: repository)
+        try restored.announce(
+            lostFrom: restored.time,
+            knownUntil: lost.knownUntil,
+            trial: trial,
+            notes: notes,
+            in: data
+        )
         report.set("hold", .string(try hold.save(in: data)))
         if !isTrial { try OriginalCluster.note(nodesOf: backup, in: data) }
         try target.finish(restored.groups, as: founder, noting: &report)

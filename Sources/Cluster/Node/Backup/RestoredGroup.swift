@@ -31,6 +31,7 @@ final class RestoredGroup {
     let retention: Duration
     /// The first entry of another history, if `followChain` has met one.
     private(set) var foreignIndex: LogIndex?
+    private var hasSkippedKeys = false
     private lazy var chain = position.chain
     private let archiver: HistoryArchiver?
     private let replay: EntryReplay
@@ -225,12 +226,33 @@ final class RestoredGroup {
         try state.rows(ClusterLayoutRecord.self).put(layout)
     }
 
-    /// Starts the group's new incarnation: new members, new keys, and a log that begins where the state ends.
-    func refound(with members: Membership, standby: Set<NodeID>, in log: any DurableLog) throws {
+    private func skipLostKeys() throws {
+        guard !hasSkippedKeys else { return }
         guard let counter = KeyJump.counter(after: position.keyCounter, now: NodeClock.wall) else {
             throw NodeFailure("Group \(group) has run out of keys. Check the clock")
         }
-        position.keyCounter = counter
+        (position.keyCounter, hasSkippedKeys) = (counter, true)
+    }
+
+    /// Changes the state without a log, at the feature level of this release.
+    func execute(_ commands: [Command], with installation: Installation) throws {
+        guard !commands.isEmpty else { return }
+        try skipLostKeys()
+        let (machine, level) = (installation.machine(of: group, for: nil), installation.catalogue.featureLevel)
+        try machine.reload(from: state)
+        let raise = try machine.featureLevel(of: state) < level ? machine.raise(to: level) : nil
+        let request = RequestID.gateway(GatewayID(.local, incarnation: 1), sequence: 1)
+        let inputs = commands.map { MachineInput.client(RequestedCommand(id: request, command: $0)) }
+        for input in (raise.map { [MachineInput.scheduled($0)] } ?? []) + inputs {
+            try state.begin()
+            _ = try machine.process(input, state: state, now: position.time, keyCounter: &position.keyCounter)
+            state.keep()
+        }
+    }
+
+    /// Starts the group's new incarnation: new members, new keys, and a log that begins where the state ends.
+    func refound(with members: Membership, standby: Set<NodeID>, in log: any DurableLog) throws {
+        try skipLostKeys()
         // Otherwise the save in progress would be mistaken for the durable one.
         try state.endSaving()
         try state.begin()

@@ -221,7 +221,13 @@ struct RollForward {
     /// - Parameters:
     ///   - knownUntil: how far the archived log shows that the old cluster ran.
     ///   - trial: nil unless the copy is to exist beside its original.
-    func announce(lostFrom: WallTime, knownUntil: WallTime?, trial: OptionRoles? = nil, in data: String) throws {
+    func announce(
+        lostFrom: WallTime,
+        knownUntil: WallTime?,
+        trial: OptionRoles? = nil,
+        notes: BackupNotes? = nil,
+        in data: String
+    ) throws {
         guard let state = groups.first?.state else { return }
         let point = RestorePoint(
             previousClusterID: backup.manifest.clusterID,
@@ -229,12 +235,15 @@ struct RollForward {
             lostUntil: max(NodeClock.wall, lostFrom, knownUntil ?? 0),
             ends: Dictionary(groups.map { ($0.group, $0.position) }) { first, _ in first },
             folder: data,
+            notes: notes,
             trial: trial
         )
         let digest = state.digest
         try state.begin()
         for feature in installation.features { try feature.note(point, in: state) }
         state.keep()
+        let commands = try installation.features.flatMap { try $0.commands(after: point, in: state) }
+        for group in groups { try group.execute(commands.filter { $0.group == group.group }, with: installation) }
         // Earlier releases would take the new rows for damage.
         if state.digest != digest { try FolderLevel(installation.catalogue.featureLevel, version: nil).note(in: data) }
     }

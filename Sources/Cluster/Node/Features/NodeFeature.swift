@@ -21,6 +21,10 @@ package protocol NodeFeature: Sendable {
 
     /// Called by a restore or a recovery, before the new cluster starts. It may add rows to the state of group 0.
     func note(_ restore: RestorePoint, in clusterState: any GroupState) throws
+    /// Called after `note`. Each command is executed in its `group` of the restored states, and is in no log.
+    func commands(after restore: RestorePoint, in clusterState: any GroupState) throws -> [Command]
+    /// What the history keeps of an entry's events once some keys are deleted; nil if all. Only one feature may say.
+    func erasing(_ keys: Set<Key>, from events: [Event]) throws -> [Event]?
     /// What stays done outside the cluster if a restore drops the log entry with these events. Equal texts are counted.
     func outsideEffects(of events: [Event]) -> [String]
 }
@@ -33,5 +37,7 @@ extension NodeFeature {
     package func prepare(_ environment: inout ModuleEnvironment, for configuration: NodeConfiguration?) {}
     package func nodeService(on node: NodeContext) throws -> (any NodeService)? { nil }
     package func note(_ restore: RestorePoint, in clusterState: any GroupState) throws {}
+    package func commands(after restore: RestorePoint, in clusterState: any GroupState) throws -> [Command] { [] }
+    package func erasing(_ keys: Set<Key>, from events: [Event]) throws -> [Event]? { nil }
     package func outsideEffects(of events: [Event]) -> [String] { [] }
 }

@@ -2,6 +2,7 @@ package import Basics
 package import ClusterTransport
 package import Gateway
 package import StateMachine
+package import StateStore
 
 /// The part of a feature that runs on every node, beside the replicated state. Each part is optional.
 package protocol NodeService: Sendable {
@@ -18,6 +19,10 @@ package protocol NodeService: Sendable {
     func prepareForExpiry() async
     /// After `prepareForExpiry`: from which time on a group's events are still unread; nil if none is. Must not block.
     func unreadSince(in group: GroupID) -> GroupTime?
+    /// Called before this node overwrites deleted instances of one group. It is repeated after a failure or a crash.
+    func prepare(for deletions: [Deletion]) async throws
+    /// Removes the service's own files of deleted instances.
+    func purgeDeleted() async throws
     /// Called on SIGHUP.
     func reload()
     /// Called before the groups stop. Must not block.
@@ -52,6 +57,8 @@ extension NodeService {
     package func run() async {}
     package func prepareForExpiry() async {}
     package func unreadSince(in group: GroupID) -> GroupTime? { nil }
+    package func prepare(for deletions: [Deletion]) async throws {}
+    package func purgeDeleted() async throws {}
     package func reload() {}
     package func stop() {}
     package var peerHandlers: [PeerHandler] { [] }

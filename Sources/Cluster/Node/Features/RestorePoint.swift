@@ -12,6 +12,8 @@ package struct RestorePoint: Sendable {
     package let ends: [GroupID: StatePosition]
     /// The new data folder.
     package let folder: String
+    /// Nil for a recovery, which reads no backup.
+    package let notes: BackupNotes?
     /// Nil unless the copy is to exist beside its original.
     let trial: OptionRoles?
 

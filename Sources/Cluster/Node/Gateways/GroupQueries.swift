@@ -19,6 +19,45 @@ struct GroupQueries: Sendable {
     let damages: DamageMonitor
 
     func search(_ request: SearchRequest, consistency: ReadConsistency) async throws -> SearchPage {
+        try await hiding(in: request.view, consistency) { try await searchAll($0.narrowing(request), consistency) }
+    }
+
+    func tally(_ request: TallyRequest, consistency: ReadConsistency) async throws -> SearchPage {
+        try await hiding(in: request.search.view, consistency) { hidden in
+            let narrowed = TallyRequest(hidden.narrowing(request.search), fields: request.fields)
+            return try await query(consistency) { try $0.tally(narrowed, effort: $1) }
+        }
+    }
+
+    func row(_ view: View, key: Key, consistency: ReadConsistency) async throws -> ViewRow? {
+        try await hiding(in: view, consistency) { hidden in
+            try await anyRow(view, key: key, consistency).flatMap { hidden.hides($0, of: view) ? nil : $0 }
+        }
+    }
+
+    /// Runs a query without the instances that are deleted but still stored. The query's own read barrier may reveal
+    /// further deletions, so that it has to be repeated.
+    private func hiding<Value>(
+        in view: View,
+        _ consistency: ReadConsistency,
+        _ body: (PendingDeletions.Hidden) async throws -> Value
+    ) async throws -> Value {
+        guard view.hasInstances else { return try await body(PendingDeletions.Hidden()) }
+        let hidden = try await hiddenKeys(consistency)
+        let value = try await body(hidden)
+        guard consistency == .linearizable, runner.deletions.progress.latest > hidden.through else { return value }
+        return try await body(try await hiddenKeys(consistency))
+    }
+
+    private func hiddenKeys(_ consistency: ReadConsistency) async throws -> PendingDeletions.Hidden {
+        do {
+            return try await runner.hiddenKeys(isStrict: consistency == .linearizable)
+        } catch {
+            throw error as? QueryError ?? (error as? SearchError)?.asQueryError ?? failedQuery(error)
+        }
+    }
+
+    private func searchAll(_ request: SearchRequest, _ consistency: ReadConsistency) async throws -> SearchPage {
         if consistency == .linearizable, let selection = try Self.selection(request) {
             let page = try await queryCurrent({ .page(readers.sparing(selection)) }) {
                 try $0.search(selection, over: $1, effort: $2)
@@ -28,11 +67,7 @@ struct GroupQueries: Sendable {
         return try await query(consistency, of: request.onlyTable) { try $0.search(request, effort: $1) }
     }
 
-    func tally(_ request: TallyRequest, consistency: ReadConsistency) async throws -> SearchPage {
-        try await query(consistency) { try $0.tally(request, effort: $1) }
-    }
-
-    func row(_ view: View, key: Key, consistency: ReadConsistency) async throws -> ViewRow? {
+    private func anyRow(_ view: View, key: Key, _ consistency: ReadConsistency) async throws -> ViewRow? {
         if consistency == .linearizable, SQLiteState.viewsInMemory.contains(view) {
             let row = try await queryCurrent({ .row(view, key) }) { pool, rows, _ in
                 try pool.row(view, key: key, over: rows)

@@ -98,6 +98,10 @@ struct SegmentFolder {
         return file
     }
 
+    func removeSpare() throws {
+        if try self.folder.open(SegmentName.spare) != nil { try self.folder.remove(SegmentName.spare) }
+    }
+
     /// Removes a segment. It may reappear after a power cut; opening the log then removes it again.
     func remove(_ segment: UInt32, mayReuse: Bool) throws {
         let name = SegmentName.segment(segment)

@@ -19,6 +19,8 @@ final class SegmentStore {
     private var lastBytes = 0
     /// A segment whose only live entries are damaged, and so cannot be moved.
     private var damagedSegment: UInt32?
+    /// The last segment whose file must not be reused.
+    private var retired: UInt32 = 0
 
     /// Guards the following properties. Only the thread that has the turn changes them.
     private let lock = LogLock()
@@ -284,6 +286,13 @@ final class SegmentStore {
         case waits
     }
 
+    /// Has `repair` remove all present segments. No later one is made of their files, which keep their old bytes.
+    func retireSegments() throws {
+        try self.folder.removeSpare()
+        self.retired = self.head.number
+        self.lock.withLock { self.unsound = self.head.number }
+    }
+
     /// One step towards removing the damaged segments. Like all segments, they are removed oldest first.
     func repair(_ heads: [GroupID: GroupHead]) throws -> Repair {
         let unsound = self.lock.withLock { self.unsound }
@@ -364,7 +373,7 @@ final class SegmentStore {
                 return (segment, isUnread)
             }
             // A file that is still being read must not be reused for another segment.
-            try self.folder.remove(segment, mayReuse: isUnread)
+            try self.folder.remove(segment, mayReuse: isUnread && segment > self.retired)
         }
     }
 

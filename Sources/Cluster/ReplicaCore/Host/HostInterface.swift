@@ -92,6 +92,8 @@ package struct LogSurvey: Hashable, Sendable {
     package var heaviest: LogIndex
     /// The last entry that cannot be read.
     package var damaged: LogIndex
+    /// The last entry that may have deleted values, and must go even if followers lack it.
+    package var unwanted = LogIndex.zero
 
     /// The most log data that is kept for lagging followers. A healthy follower may have this much in flight.
     package static let tailBytes = 128 << 20
@@ -124,6 +126,7 @@ package struct LogSurvey: Hashable, Sendable {
         let limit = min(durable, history, held)
         // A damaged entry cannot be sent, so a follower that lacks it needs a snapshot anyway.
         if damaged >= first, damaged <= min(limit, committed) { return min(limit, committed) }
+        if unwanted >= first, unwanted <= min(limit, committed) { return unwanted }
         let last = limit.rawValue > tail ? LogIndex(limit.rawValue - tail) : .zero
         let heavy = min(limit, heaviest)
         // The newest commit index may not have been written yet.

@@ -2,6 +2,7 @@ import Basics
 import Glibc
 import Records
 import SQLite
+package import StateMachine
 
 /// Removes deleted instances from one member's history. Used by the archiver's thread.
 ///
@@ -71,20 +72,62 @@ package final class HistoryEraser {
     /// Whether `erase` has something to do even if the state stays as it is.
     package var hasWorkLeft: Bool { page != nil || !changed.isEmpty }
 
+    /// The last completed deletion.
+    package var lastErased: Key { Key(last) }
+
+    /// Whether some deletions are only partly performed.
+    package var isWithinPage: Bool { page != nil }
+
+    /// Since when a file has kept content that is only overwritten in its write-ahead file.
+    package var unsettledSince: ContinuousClock.Instant? { changed.values.map(\.time).min() }
+
+    /// Takes up the write-ahead files in which an earlier process may have left its changes.
+    package func resumeSettling(now: ContinuousClock.Instant = .now) throws {
+        for partition in soundPartitions where try Folder.size(of: folder.path(of: partition.start) + "-wal") ?? 0 > 0 {
+            _ = try open(partition, now)
+        }
+    }
+
+    private var soundPartitions: [HistoryFolder.Partition] {
+        folder.partitions.filter { folder.damage(of: $0.start) == nil }
+    }
+
+    /// Gives entries of the event stream new payloads, durably.
+    package func replace(_ entries: [HistoryEntry], now: ContinuousClock.Instant = .now) throws {
+        var rest = entries[...]
+        for partition in soundPartitions {
+            guard let first = rest.first else { return }
+            guard partition.end > first.time else { continue }
+            let reader = try HistorySchema.openReader(folder.path(of: partition.start), vfs: folder.vfs)
+            let end = try reader.int64("SELECT max(logIndex) FROM entry") ?? 0
+            let own = rest.prefix { Int64(clamping: $0.index.rawValue) <= end }
+            guard !own.isEmpty else { continue }
+            rest = rest.dropFirst(own.count)
+            try change(partition, now) { database in
+                let update = try database.prepare("UPDATE entry SET payload = ?2 WHERE logIndex = ?1")
+                for entry in own {
+                    try update.bind(1, Int64(clamping: entry.index.rawValue))
+                    try update.run(2, borrowing: entry.payload)
+                }
+            }
+        }
+    }
+
     /// Closes the connection to the state. It is reopened on demand.
     package func closeFiles() { reader = nil }
 
     /// Performs the next deletions, durably.
     ///
+    /// - Parameter end: the key of the last deletion that may be performed.
     /// - Returns: how many were completed.
     /// - Throws: `SQLiteError`, `StateStoreError`; the call may be repeated. A damaged partition is skipped, and its
     ///   error is thrown once, after the others are done.
     @discardableResult
-    package func erase(now: ContinuousClock.Instant = .now) throws -> Int {
+    package func erase(through end: Key = Key(.max), now: ContinuousClock.Instant = .now) throws -> Int {
         var damage: SQLiteError?
         var count = 0
         var work = 0
-        while work < workLimit, var page = try self.page ?? nextPage() {
+        while work < workLimit, var page = try self.page ?? nextPage(through: end) {
             work += page.roots.count
             try carryOut(&page, now, &work, &damage)
             guard page.partitions.isEmpty else {
@@ -100,10 +143,10 @@ package final class HistoryEraser {
         return count
     }
 
-    private func nextPage() throws -> Page? {
+    private func nextPage(through key: Key) throws -> Page? {
         let reader = try self.reader ?? LiveReader(live)
         self.reader = reader
-        let deletions = try reader.deletions(after: last, limit: Self.pageLimit)
+        let deletions = try reader.deletions(after: last, through: key.rawValue, limit: Self.pageLimit)
         guard let end = deletions.last else { return nil }
         return Page(roots: deletions.map(\.instance), end: end.key, partitions: folder.partitions)
     }
@@ -143,20 +186,7 @@ package final class HistoryEraser {
         _ now: ContinuousClock.Instant
     ) throws {
         indexer?.forget(instances, in: partition.start)
-        let options = DatabaseOptions(
-            access: .readWrite,
-            busyTimeout: .milliseconds(100),
-            cacheBytes: 4 << 20,
-            autocheckpointPages: 0,
-            vfs: folder.vfs
-        )
-        let known = changed[partition.start]
-        let database = try known?.database ?? Database(path: folder.path(of: partition.start), options: options)
-        changed[partition.start] = Changed(database: database, time: known?.time ?? now)
-        // Also overwrite the deleted content.
-        try database.execute("PRAGMA secure_delete=ON")
-        try database.begin()
-        do {
+        try change(partition, now) { database in
             try PackWriter(database).remove(Set(instances), folder.schema)
             let stored = try StoredSchema(database)
             for table in folder.schema.packedLayouts.map(\.table.name) where stored.columns[table] != nil {
@@ -166,6 +196,35 @@ package final class HistoryEraser {
                     try removal.run()
                 }
             }
+        }
+    }
+
+    private func open(_ partition: HistoryFolder.Partition, _ now: ContinuousClock.Instant) throws -> Database {
+        if let known = changed[partition.start] { return known.database }
+        let options = DatabaseOptions(
+            access: .readWrite,
+            synchronous: .full,
+            busyTimeout: .milliseconds(100),
+            cacheBytes: 4 << 20,
+            autocheckpointPages: 0,
+            vfs: folder.vfs
+        )
+        let database = try Database(path: folder.path(of: partition.start), options: options)
+        // Also overwrite the deleted content.
+        try database.execute("PRAGMA secure_delete=ON")
+        changed[partition.start] = Changed(database: database, time: now)
+        return database
+    }
+
+    private func change(
+        _ partition: HistoryFolder.Partition,
+        _ now: ContinuousClock.Instant,
+        _ body: (Database) throws -> Void
+    ) throws {
+        let database = try open(partition, now)
+        try database.begin()
+        do {
+            try body(database)
             try database.commit()
         } catch {
             try? database.rollback()
@@ -241,17 +300,18 @@ private struct LiveReader {
         let database = try live.openReader(cacheBytes: 1 << 20)
         deletions = try database.prepare(
             """
-            SELECT deletionKey, processInstanceKey FROM deleted_instance WHERE deletionKey > ? \
-            ORDER BY deletionKey LIMIT ?
+            SELECT deletionKey, processInstanceKey FROM deleted_instance WHERE deletionKey > ?1 AND deletionKey <= ?3 \
+            ORDER BY deletionKey LIMIT ?2
             """
         )
         presence = try database.prepare(instancesBelowRoot)
     }
 
     /// Deletions in their order, up to the first whose instance has not left the state.
-    func deletions(after key: Int64, limit: Int) throws -> [(key: Int64, instance: Int64)] {
+    func deletions(after key: Int64, through end: Int64, limit: Int) throws -> [(key: Int64, instance: Int64)] {
         try deletions.bind(1, key)
         try deletions.bind(2, Int64(limit))
+        try deletions.bind(3, end)
         var found: [(key: Int64, instance: Int64)] = []
         defer { deletions.reset() }
         while try deletions.step() {

@@ -69,7 +69,7 @@ final class HistoryPartition {
             options: DatabaseOptions(access: .readWrite, synchronous: .full, cacheBytes: 8 << 20, vfs: folder.vfs)
         )
         try Self.attach(live, to: database)
-        try database.execute("CREATE TEMP TABLE batch(key INTEGER PRIMARY KEY)")
+        try database.execute("PRAGMA main.secure_delete=ON; CREATE TEMP TABLE batch(key INTEGER PRIMARY KEY)")
         self.database = database
         self.insertEntry = try database.prepare("INSERT OR REPLACE INTO main.entry VALUES(?, ?, ?, ?)")
         self.finished = try database.prepare(

@@ -116,6 +116,10 @@ package struct EventSelection: Sendable {
     package var access: Access?
     /// Saves rendering the events of other instances. It is not sent to other nodes, so the reader filters again.
     package var instances: Set<Key>?
+    /// Whether the reader is the lake, which gets the values of a deleted instance until they are overwritten.
+    package var isForArchive = false
+    /// Whose values to leave out. Set by the node that has the group.
+    package var deleted: Set<Key> = []
 
     package init(types: [String] = [], access: Access? = nil) { (self.types, self.access) = (types, access) }
 

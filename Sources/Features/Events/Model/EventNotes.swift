@@ -67,6 +67,13 @@ package struct EventNotes {
         write(0, "", "", key)
     }
 
+    /// Adds a note that was read before.
+    mutating func add(_ note: EventNote, at place: Int) {
+        if note.owner != owner { (owner, isOwnerWritten) = (note.owner, false) }
+        self.place = place
+        write(note.variant, note.name, note.detail, note.key, note.ending)
+    }
+
     private mutating func choose(_ row: ProcessInstanceRecord, _ state: any GroupState) throws {
         var version = owner.instance?.version ?? 0
         if owner.instance?.definitionKey != row.definitionKey {

@@ -22,10 +22,7 @@ package struct NotedBatch {
         var (number, goesOn) = (0, true)
         for end in events.indices {
             guard let noted = events[end].as(EventsNoted.self) else { continue }
-            guard noted.events >= 0, noted.events <= end else {
-                throw DecodingFailure("Expected notes on at most \(end) events, but got notes on \(noted.events)")
-            }
-            let start = end - Int(noted.events)
+            let start = try noted.start(before: end)
             try EventNotes.read(noted.notes, count: end - start) { place, note in
                 number += 1
                 guard number > skipped else { return true }
@@ -43,8 +40,18 @@ package struct NotedBatch {
     }
 }
 
+extension EventsNoted {
+    /// The position of its command's first event, given its own.
+    func start(before end: Int) throws -> Int {
+        guard events >= 0, events <= end else {
+            throw DecodingFailure("Expected notes on at most \(end) events, but got notes on \(events)")
+        }
+        return end - Int(events)
+    }
+}
+
 extension StreamedEvent {
-    fileprivate static func publish(_ event: Event, _ note: EventNote, to sink: inout EventSink) {
+    static func publish(_ event: Event, _ note: EventNote, to sink: inout EventSink) {
         (event.content as? Self)?.publish(note, to: &sink)
     }
 }

@@ -58,16 +58,16 @@ final class LoggedEntries: EntrySource {
     }
 
     func entries(after index: LogIndex, through end: LogIndex) throws -> [HistoryEntry] {
-        let logged = try? node.log.entries(
-            of: runner.group,
-            from: index.next,
-            through: end,
-            maxBytes: Self.bytesPerRead
-        )
+        // Deleted values stay longer in the log.
+        let isArchived = runner.deletions.hasAny && index < runner.archivedIndex
+        let logged =
+            isArchived
+            ? nil : try? node.log.entries(of: runner.group, from: index.next, through: end, maxBytes: Self.bytesPerRead)
         if let logged, logged.first?.index == index.next { return try logged.map { try HistoryEntry($0) } }
         let limit = min(end.distance(from: index), 1_024)
         let found = try pool().entries(after: index, limit: limit, byteLimit: Self.bytesPerRead)
         guard !found.isEmpty else {
+            if isArchived { throw EventStreamError.expired(runner.group) }
             throw EventStreamError.unavailable("entry \(index.next) of group \(runner.group) is not on this node yet")
         }
         // A partition may expire while it is being read.
@@ -88,6 +88,10 @@ final class LoggedEntries: EntrySource {
         } catch is DecodingFailure {
             // A replica gets past such an entry only by declaring it void, and that marker is published.
             return true
+        }
+        if !selection.deleted.isEmpty {
+            var eraser = ValueEraser(selection.deleted)
+            events = try eraser.erase(from: events) ?? events
         }
         var noted = NotedBatch(events)
         return try noted.visit(selection, skipping: skipped, body)

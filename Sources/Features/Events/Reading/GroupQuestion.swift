@@ -54,6 +54,8 @@ struct EventsRequest: PeerRequest {
             writer.write(request.selection.access) { $1.write(to: &$0) }
             writer.write(request.limit)
             writer.write(request.byteLimit)
+            // Since feature level 6.
+            if request.selection.isForArchive { writer.write(true) }
         }
     }
 
@@ -107,17 +109,17 @@ extension EventsRequest {
         case 0: question = .earliest
         case 1: question = .latest
         case 2:
-            question = .page(
-                PageRequest(
-                    after: try EventPosition(from: &reader),
-                    selection: EventSelection(
-                        types: try reader.strings(),
-                        access: try reader.optional { try Access(from: &$0) }
-                    ),
-                    limit: min(try reader.int(), EventReader.eventLimit),
-                    byteLimit: min(try reader.int(), EventReader.byteLimit)
-                )
+            var request = PageRequest(
+                after: try EventPosition(from: &reader),
+                selection: EventSelection(
+                    types: try reader.strings(),
+                    access: try reader.optional { try Access(from: &$0) }
+                ),
+                limit: min(try reader.int(), EventReader.eventLimit),
+                byteLimit: min(try reader.int(), EventReader.byteLimit)
             )
+            request.selection.isForArchive = try !reader.isAtEnd && reader.bool()
+            question = .page(request)
         case 3: question = .lastBatch(try reader.groupTime())
         case let other: throw DecodingFailure("Unknown kind of question: \(other)")
         }

@@ -1,6 +1,7 @@
 import Basics
 import ClusterTransport
 import EventStream
+import Gateway
 import Networking
 import Node
 import ReplicaCore
@@ -41,6 +42,11 @@ final class PlacedStream: Sendable {
 
     func ask(_ question: GroupQuestion, isLinearizable: Bool) async -> Result<GroupPage, EventStreamError> {
         guard isElsewhere else { return await askHere(question, isLinearizable: isLinearizable) }
+        var question = question
+        if case .page(var page) = question, node.groups.clusterLevel < 6 {
+            page.selection.isForArchive = false
+            question = .page(page)
+        }
         let request = EventsRequest(group: runner.group, question: question, isLinearizable: isLinearizable)
         var failure = EventStreamError.unavailable("no node that has group \(runner.group) can be reached")
         for peer in node.peers(having: runner) {
@@ -71,16 +77,25 @@ final class PlacedStream: Sendable {
             return .success(GroupPage(position: request.after))
         }
         do {
+            let question = try await hidingDeleted(question, isLinearizable: isLinearizable)
             let page = try await node.queryThreads.run { try self.stream.answer(question, end: end) }
             if case .page = question, page.position.index == end { lastPosition.withLock { $0 = page.position } }
             return .success(page)
         } catch let error as EventStreamError {
             return .failure(error)
-        } catch  where error is SearchError || error is CancellationError {
+        } catch  where error is SearchError || error is QueryError || error is CancellationError {
             return .failure(.unavailable("\(name) is busy or stopping"))
         } catch {
             return .failure(.failed("\(name): \(error)"))
         }
+    }
+
+    private func hidingDeleted(_ question: GroupQuestion, isLinearizable: Bool) async throws -> GroupQuestion {
+        guard case .page(var request) = question, cluster == nil, !request.selection.isForArchive else {
+            return question
+        }
+        request.selection.deleted = try await runner.hiddenKeys(isStrict: isLinearizable).keys
+        return .page(request)
     }
 
     // MARK: On the group's thread

@@ -118,7 +118,7 @@ struct LakeCommand: AsyncParsableCommand {
             commandName: "erase",
             abstract: "Remove all rows of process instances, and delete the files that had them.",
             discussion: """
-                This cannot be undone. Called instances have keys of their own.
+                This cannot be undone. It includes the ended instances that they have called.
 
                 Example:
                   thalweg lake erase 2251799813685249

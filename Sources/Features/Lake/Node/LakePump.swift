@@ -132,7 +132,9 @@ struct LakePump {
     {
         try Task.checkCancellation()
         let (start, wait) = (writer.cursor, isLinearizable ? Duration.zero : .milliseconds(1))
-        let batch = try await reader.read(after: start, limit: EventReader.eventLimit, wait: wait)
+        var selection = EventSelection()
+        selection.isForArchive = true
+        let batch = try await reader.read(after: start, selection, limit: EventReader.eventLimit, wait: wait)
         let isFull = try await queue.run { writer.add(batch.events, upTo: batch.cursor) }
         let hasMore = !batch.isAtEnd && batch.cursor != start
         if isFull || hasMore && .now >= commitDue {

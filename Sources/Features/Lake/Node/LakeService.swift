@@ -10,6 +10,7 @@ import JSON
 import LakeTables
 import Node
 import ProcessKit
+import StateStore
 import Synchronization
 import System
 
@@ -55,6 +56,7 @@ final class LakeService: NodeService {
     func register(in services: inout Services) {
         neighbours.withLock { [services] in $0 = (services[EventReader.self], services[(any HealthGateway).self]) }
         services[LakeService.self] = self
+        services[LakeEraser.self] = LakeEraser(service: self)
         services[LakeReader.self] = LakeReader(settings.store)
     }
 
@@ -99,6 +101,16 @@ final class LakeService: NodeService {
             // Without a writer it keeps waiting, since one may be elected any moment.
             if case .done = await perform(LakeOrder(.status)) { failures += 1 }
             return failures == 3
+        }
+    }
+
+    /// The lake is an archive, and gets the values of deleted instances. One that is stuck must not keep them forever.
+    func prepare(for deletions: [Deletion]) async {
+        await withTaskGroup(of: Void.self) { race in
+            race.addTask { try? await Task.sleep(for: .seconds(30)) }
+            race.addTask { await self.prepareForExpiry() }
+            await race.next()
+            race.cancelAll()
         }
     }
 

@@ -51,10 +51,30 @@ extension LakeWriter {
         return chosen.count >= 2 ? Array(chosen) : nil
     }
 
-    /// Removes the rows of some instances from all tables, and deletes every file that had them.
+    /// Adds the ended instances that these have called, directly or through others.
+    private func withCalled(_ roots: Set<Int64>) throws -> Set<Int64> {
+        guard let log = tables[LakeTable.instances.rawValue], let first = roots.min() else { return roots }
+        var calls: [(called: Int64, caller: Int64)] = []
+        // A called instance has a greater key than its caller.
+        for file in log.files.values where file.statistics["maxValues"].integer(Self.keyField.name) ?? .max > first {
+            try read(file, of: log, [Self.keyField, ParquetField("parent_process_instance_key", .int64)]) { columns in
+                for row in 0..<columns[0].count {
+                    guard let caller = columns[1].integer(at: row), let key = columns[0].integer(at: row) else {
+                        continue
+                    }
+                    calls.append((key, caller))
+                }
+            }
+        }
+        return calls.sorted(by: <).reduce(into: roots) { if $0.contains($1.caller) { $0.insert($1.called) } }
+    }
+
+    /// Removes the rows of some instances and of those that they have called from all tables, and deletes every file
+    /// that had them.
     ///
     /// - Returns: the number of rows.
-    func erase(_ keys: Set<Int64>) throws -> Int {
+    func erase(_ roots: Set<Int64>) throws -> Int {
+        let keys = try withCalled(roots)
         var (actions, count) = ([String: [JSONValue]](), 0)
         var (found, ended) = (Set<Int64>(), Set<Int64>())
         for (table, log) in tables {

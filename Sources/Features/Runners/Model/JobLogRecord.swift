@@ -39,13 +39,14 @@ package struct JobLogRecord: Hashable, Sendable {
 
 extension JobLogRecord: Record {
     package static let byAttempt = Index("job_log_attempt", ["jobKey", "attempt"], servesSearches: true)
+    static let byRoot = Index("job_log_root", ["rootProcessInstanceKey"], servesSearches: true)
     package static let table = Table(
         number: 160,
         name: "job_log",
         key: ["logKey"],
         indexes: [
             byAttempt, Index("job_log_instance", ["processInstanceKey"], servesSearches: true),
-            Index("job_log_root", ["rootProcessInstanceKey"], servesSearches: true),
+            byRoot,
         ]
     )
     package static let blank = JobLogRecord()

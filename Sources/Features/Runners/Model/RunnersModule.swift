@@ -28,11 +28,17 @@ extension Module {
     )
 }
 
-/// Removes logs and locks when they expire.
-package final class RunnerUpkeep: ExpiringRuntime {
+/// Removes logs and locks when they expire, and logs with their instance.
+package final class RunnerUpkeep: ExpiringRuntime, InstanceDataKeeper {
     package var mayExpire = true
 
     package init() {}
+
+    package func dropData(ofRoot root: Key, in transaction: Transaction) throws {
+        for row in try transaction.state.rows(JobLogRecord.self).scan(JobLogRecord.byRoot, [.key(root)]) {
+            try transaction.emit(JobLogDropped(row.key))
+        }
+    }
 
     package func due(_ state: any GroupState, now: GroupTime, limit: Int, endsLeases: Bool) throws -> [InternalCommand]
     {

@@ -82,6 +82,10 @@ final class JobLogStore: Sendable {
         }
     }
 
+    func remove(_ names: [String]) async {
+        await perform { [self] entries in for name in names { remove(name, from: &entries) } }
+    }
+
     func read(_ name: String, from start: Int64) async -> (part: JobLogPart, bytes: [UInt8])? {
         await perform { [self] entries in
             guard let entry = entries[name], let file = try? FileHandle(forReadingFrom: folder.appending(path: name))

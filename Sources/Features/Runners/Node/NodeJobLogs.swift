@@ -1,6 +1,7 @@
 import Basics
 import Gateway
 import HTTPAPI
+import InstanceRecords
 import Node
 import RaftCore
 import Records
@@ -58,15 +59,41 @@ struct NodeJobLogs: JobLogGateway, NodeService {
         let others = base.groups.membership.configuration.allMembers.filter { $0 != base.node }.sorted()
         let answers = await base.link?.askAll(LogPartsRequest(key: key), of: others, timeout: Self.diskPatience) ?? [:]
         let silent = others.filter { answers[$0] == nil }
-        return (await own + others.flatMap { answers[$0] ?? [] }, silent.map(\.rawValue))
+        let all = await own + others.flatMap { answers[$0] ?? [] }
+        let gone = (try? await goneRoots(of: all)) ?? []
+        return (all.filter { !gone.contains($0.rootInstanceKey) }, silent.map(\.rawValue))
     }
 
     func read(_ name: String, of node: UInt64, from start: Int64) async throws(InspectionFailure) -> (
         part: JobLogPart, bytes: [UInt8]
     )? {
-        if NodeID(node) == base.node { return await store.read(name, from: start) }
-        let request = LogPartRequest(name: name, start: start)
-        return try await base.ask(request, of: NodeID(node), timeout: Self.diskPatience)
+        let found: LogPartRequest.Answer
+        if NodeID(node) == base.node {
+            found = await store.read(name, from: start)
+        } else {
+            let request = LogPartRequest(name: name, start: start)
+            found = try await base.ask(request, of: NodeID(node), timeout: Self.diskPatience)
+        }
+        guard let found, (try? await goneRoots(of: [found.part]))?.isEmpty != false else { return nil }
+        return found
+    }
+
+    func purgeDeleted() async throws {
+        let parts = await store.parts(of: nil)
+        let gone = try await goneRoots(of: parts)
+        await store.remove(parts.filter { gone.contains($0.rootInstanceKey) }.map(\.name))
+    }
+
+    /// The root instances of these parts that were deleted or have expired.
+    private func goneRoots(of parts: [JobLogPart]) async throws -> Set<Int64> {
+        var gone = Set(parts.map(\.rootInstanceKey).filter { $0 > 0 })
+        guard !gone.isEmpty else { return [] }
+        let filter = SearchFilter.compare(field: 0, .in, values: gone.map { .integer($0) })
+        try await base.queries.forEachPage(of: .processInstance, where: filter, size: 1_000, consistency: .linearizable)
+        {
+            for row in $0 { gone.remove(row.integer("processInstanceKey", of: .processInstance) ?? 0) }
+        }
+        return gone
     }
 }
 

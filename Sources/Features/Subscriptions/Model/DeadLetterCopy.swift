@@ -1,4 +1,4 @@
-import Basics
+package import Basics
 package import EventStream
 package import Records
 package import StateMachine
@@ -53,6 +53,24 @@ extension Transaction {
     func remove(_ letter: DeadLetterRecord) throws {
         if letter.hasCopy == true { try emit(DeadLetterCopyRemoved(letter.key)) }
         try emit(DeadLetterRemoved(letter.key))
+    }
+
+    /// Removes the copies of deleted instances' events. Their dead letters stay, and find the event in the stream.
+    ///
+    /// - Returns: those dead letters.
+    package func dropCopies(of instances: Set<Key>, during period: ClosedRange<GroupTime>) throws -> [DeadLetterRecord]
+    {
+        var dropped: [DeadLetterRecord] = []
+        for var letter in try state.rows(DeadLetterRecord.self).scan(limit: .max) {
+            guard period.contains(letter.eventTime), let copy = try state.rows(DeadLetterCopy.self).get(letter.key),
+                try copy.event().instanceKey.map(instances.contains) == true
+            else { continue }
+            letter.hasCopy = nil
+            try emit(DeadLetterCopyRemoved(letter.key))
+            try emit(DeadLetterSaved(letter))
+            dropped.append(letter)
+        }
+        return dropped
     }
 }
 

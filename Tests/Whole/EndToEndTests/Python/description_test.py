@@ -455,6 +455,11 @@ def walk():
         step(f"POST /thalweg/v1/lake/{action}")
     step("POST /thalweg/v1/lake/erasure", {"processInstanceKeys": ["1"]})
     step("POST /thalweg/v1/lake/verification", {})
+    KNOWN["erasureKey"] = step("POST /thalweg/v1/erasures", {"otherKeys": [str((1 << 51) + 1)]})["erasureKey"]
+    step("GET /thalweg/v1/erasures/{erasureKey}")
+    step("GET /thalweg/v1/erasures")
+    step("POST /thalweg/v1/retentions", {"processDefinitionId": "a", "retentionMilliseconds": None})
+    step("GET /thalweg/v1/retentions")
     assert step("GET /thalweg/v1/lake")["tables"]
     assert b'"isComplete":true' in send(OPERATIONS["GET /thalweg/v1/lake/event-log"].Case()).content
     assert step("POST /thalweg/v1/validation", {"name": "a.bundle.yaml", "content": "steps: 1"})["findings"]

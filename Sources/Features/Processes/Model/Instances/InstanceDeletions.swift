@@ -20,9 +20,7 @@ extension Instances {
                 throw Rejection(.invalidState, "Process instance \(key) is still active. Cancel it first")
             }
         }
-        if try !state.isDeleted(key) {
-            try emit(InstanceDeleted(DeletedInstanceRecord(key: newKey(), processInstanceKey: key, deletedAt: now)))
-        }
+        try transaction.markDeleted(key)
         return .done
     }
 
@@ -31,5 +29,38 @@ extension Instances {
         let old = try state.oldestDeletions(limit: limits.batchRowsPerStep)
             .prefix { $0.deletedAt + limits.deletionRetention <= now }
         if !old.isEmpty { try emit(DeletionsForgotten(count: Int32(old.count))) }
+    }
+}
+
+extension Transaction {
+    fileprivate func markDeleted(_ root: Key) throws {
+        guard try !state.isDeleted(root) else { return }
+        try emit(InstanceDeleted(DeletedInstanceRecord(key: newKey(), processInstanceKey: root, deletedAt: now)))
+        try dropData(ofRoot: root)
+    }
+
+    /// Deletes a root instance of this group. One that runs, as it may after a restore, is canceled first.
+    package func deleteInstance(_ root: Key) throws {
+        let record = try state.processInstance(root)
+        guard try !state.isDeleted(root), record?.parentInstanceKey == nil else { return }
+        if record?.state == .active {
+            _ = try Execution.run(in: self) { try $0.instances.cancelInstance(root) }
+        }
+        try markDeleted(root)
+    }
+
+    /// Removes a buffered message, or a decision's evaluation outside any instance, if this is the key of one.
+    ///
+    /// - Returns: whether it is.
+    package func deleteLooseItem(_ key: Key) throws -> Bool {
+        if try state.message(key) != nil {
+            try emit(MessageRemoved(key))
+            return true
+        }
+        guard let first = try state.decisionInstances(ofEvaluation: key).first, first.processInstanceKey == nil else {
+            return false
+        }
+        try emit(EvaluationDeleted(key: key))
+        return true
     }
 }

@@ -1,14 +1,19 @@
 package import Basics
 package import Records
+package import StateMachine
 
 /// A tombstone for an ended instance. Each member removes the instance from its own history, and does so again if a
 /// crash or a snapshot brings it back. So this row must outlive any history.
 package struct DeletedInstanceRecord: Hashable, Sendable {
     /// Of the deletion.
     package var key = Key(0)
-    /// The root of the deleted tree of instances.
+    /// The root of the deleted tree of instances. With a row in `deleted_span`, the key of anything else.
     package var processInstanceKey = Key(0)
     package var deletedAt: GroupTime = 0
+
+    package init(key: Key = Key(0), processInstanceKey: Key = Key(0), deletedAt: GroupTime = 0) {
+        (self.key, self.processInstanceKey, self.deletedAt) = (key, processInstanceKey, deletedAt)
+    }
 }
 
 extension DeletedInstanceRecord: Record {

@@ -1,0 +1,118 @@
+import Basics
+import Erasure
+import Gateway
+import HTTPAPI
+import InstanceRecords
+import Node
+import Records
+import StateMachine
+import System
+
+enum ErasureRoutes {
+    private static let path = "/thalweg/v1/erasures"
+
+    static let routes: [Route] = [
+        Route(
+            .POST,
+            path,
+            "Erase ended instances and other items for good",
+            needs: .administrator,
+            audit: .cluster.action("ERASE"),
+            takes: NewErasure.shape,
+            gives: ErasureReport.shape
+        ) { call in
+            let new = try call.message(NewErasure.self)
+            return .message(
+                try await call.erase(instances: new.instances, others: new.others, reference: new.reference)
+            )
+        },
+        Route(.GET, path, "List the erasures", needs: .administrator, gives: ItemList<ErasureReport>.shape) { call in
+            let (service, rules) = try await call.erasureRules()
+            return .message(ItemList(rules.erasures.reversed().map(service.report)))
+        },
+        Route(
+            .GET,
+            path + "/{erasureKey}",
+            "Show the report of an erasure",
+            needs: .administrator,
+            gives: ErasureReport.shape
+        ) { call in .message(try await call.report(on: try call.key("erasureKey"))) },
+    ]
+}
+
+extension Call {
+    private static var referenceBytes: Int { 500 }
+
+    func erasureRules() async throws(Problem) -> (service: ErasureService, rules: ErasureService.Rules) {
+        guard let service = services[ErasureService.self], let rules = await service.currentRules() else {
+            throw Problem(status: 503, title: "UNAVAILABLE", detail: "Group 0 cannot be read now. Try again")
+        }
+        return (service, rules)
+    }
+
+    fileprivate func report(on key: Key) async throws -> ErasureReport {
+        let (service, rules) = try await erasureRules()
+        guard let erasure = rules.erasures.first(where: { $0.id == key }) else {
+            throw Problem(status: 404, title: "NOT_FOUND", detail: "No erasure with key \(key) exists")
+        }
+        return service.report(on: erasure)
+    }
+
+    /// Records an erasure, and returns when no API shows its values any more. Checks no permission.
+    ///
+    /// - Parameters:
+    ///   - instances: ended root instances, also deleted or expired ones, which the lake and the backups may have.
+    ///   - others: see `ErasureRecord.others`. Keys of nothing are ignored.
+    func erase(instances: [Key], others: [Key], reference: String) async throws -> ErasureReport {
+        var erasure = ErasureRecord.blank
+        (erasure.instances, erasure.others) = (Set(instances).sorted(), Set(others).sorted())
+        (erasure.reference, erasure.actor) = (reference, access?.subject)
+        let count = erasure.instances.count + erasure.others.count
+        guard (1...ErasureRecord.keyLimit).contains(count) else {
+            throw Problem.invalid("An erasure takes 1 to \(ErasureRecord.keyLimit) keys, not \(count)")
+        }
+        guard reference.utf8.count <= Self.referenceBytes else {
+            throw Problem.invalid(
+                "'reference' may have \(Self.referenceBytes) bytes. Give a ticket's number, not a name"
+            )
+        }
+        let (service, _) = try await erasureRules()
+        let groups = service.node.groups.instances.map(\.group)
+        if let key = (instances + others).first(where: { $0.group.map(groups.contains) != true }) {
+            throw Problem(status: 404, title: "NOT_FOUND", detail: "Nothing with key \(key) has ever existed")
+        }
+        try await Self.checkEndedRoots(erasure.instances, service.node)
+        for var command in erasure.deletions {
+            command.isCheck = true
+            _ = try await asNode.submitFurther(Command(command))
+        }
+        let answer = try await asNode.submit(Command(RecordErasure(erasure)))
+        guard case .made(let key, _) = answer else { throw Self.unexpectedAnswer(RecordErasure.name) }
+        note?.set(description: "erasure \(key), of \(count) keys")
+        // If this fails, the nodes go on by themselves.
+        for command in erasure.deletions { _ = try await asNode.submitFurther(Command(command)) }
+        _ = try await erasureRules()
+        // A restore may follow at once. Storage that hangs must not hold up the response.
+        let listing = Task { try await service.listBesideBackups() }
+        await waitUntil(pause: .milliseconds(10), deadline: .now + .seconds(3)) { service.isListed(key) }
+        listing.cancel()
+        return try await report(on: key)
+    }
+
+    private static func checkEndedRoots(_ keys: [Key], _ node: NodeContext) async throws {
+        guard !keys.isEmpty else { return }
+        let view = View.processInstance
+        let filter = SearchFilter.compare(field: 0, .in, values: keys.map { .integer($0.rawValue) })
+        try await node.queries.forEachPage(of: view, where: filter, size: 1_000, consistency: .linearizable) { rows in
+            for row in rows {
+                let key = Key(row.integer("processInstanceKey", of: view) ?? 0)
+                let obstacle =
+                    row.integer("parentProcessInstanceKey", of: view).map {
+                        "was called by instance \($0). Erase the root instance, which includes it"
+                    } ?? (row.integer("endDate", of: view) == nil ? "is still active. Cancel it first" : nil)
+                guard let obstacle else { continue }
+                throw Problem(status: 409, title: "INVALID_STATE", detail: "Instance \(key) \(obstacle)")
+            }
+        }
+    }
+}

@@ -1,0 +1,159 @@
+"""Deleting, erasing and the retention of a process, judged by markers (docs/internals/erasure.md)."""
+
+import json
+import time
+import unittest
+
+from backups import Site
+from event_stream import activate, one_task, read, start
+from harness import Api, long, start_thalweg, wait_for
+from lakes import finish, flush
+from markers import MODELS, OWN, Person, rows_of, served, stored, tables_of_instances, traces
+
+# A table that is added must get a marker in `Person`, or a place in one of these two.
+# Their rows are removed with their element or instance, by the code that does so for the marked tables.
+REMOVED_ALIKE = """
+    element_instance timer signal_subscription condition_subscription loop loop_items loop_instance compensation
+    held_input condition_scope variable_changes user_task_change event_part service_binding undo_value node_override region
+    region_variable variable_lock authorization_decision failed_expression task_result task_note message_subscription
+"""
+OTHER_TABLES = {
+    **dict.fromkeys(["continuation", "message_lookup", "postponed_input", "runtime_instruction"], "end with the work"),
+    **dict.fromkeys(["signal", "job_lock"], "end by themselves"),
+    "batch_item": "has the engine's refusal, which names keys",
+    "schedule_run": "loses its variables when it starts; the report names its id",
+}
+
+
+def ids(api):
+    return [event["id"] for event in read(api, "earliest")[0] if event["type"] != "thalweg.instance.deleted"]
+
+
+def completed(api, key):
+    return wait_for("the erasure", lambda: (got := api.call("GET", f"{OWN}/erasures/{key}"))["completionDate"] and got)
+
+
+def states(report, place):
+    return {item["node"]: item["state"] for item in report["places"] if item["place"] == place}
+
+
+class Deleting(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.thalweg = start_thalweg(cls.addClassCleanup, runner=False, options=["--lake", "lake", "--lake-every", "1h"])
+        cls.api = cls.thalweg.api
+        cls.api.deploy(MODELS)
+
+    def test_no_api_shows_a_deleted_instance_but_the_lake_keeps_it(self):
+        ann, bob = Person(self.api), Person(self.api)
+        shown, before = ann.found_in(served(self.api, ann)), ids(self.api)
+        self.assertEqual(set(ann.markers) - shown, {"draft"})
+
+        self.api.call("POST", f"/v2/process-instances/{ann.key}/deletion", {})
+
+        for key in (ann.key, ann.called):
+            self.assertEqual(self.api.send("GET", f"/v2/process-instances/{key}")[0], 404)
+        # The message is a thing of its own, whose event follows a moment later.
+        self.assertLessEqual(ann.found_in(served(self.api, ann)), {"correlation key", "message id"})
+        wait_for("the message's event", lambda: not ann.found_in(served(self.api, ann)))
+        data = self.thalweg.root / "node1"
+        wait_for("the history", lambda: not ann.found_in(stored(data / "history").get("entry", b"")))
+        self.assertEqual(bob.found_in(served(self.api, bob)), shown)
+        self.assertEqual(ids(self.api)[: len(before)], before)
+        flush(self.api)
+        in_lake = set().union(*traces(ann, self.thalweg.root / "lake").values())
+        self.assertLessEqual({"variable", "called instance", "business id"}, in_lake)
+
+    @long
+    def test_a_deleted_instance_leaves_all_files(self):
+        ann = Person(self.api)
+        self.api.call("POST", f"/v2/process-instances/{ann.key}/deletion", {})
+        # The buffered message stays until it expires.
+        own, deadline = {"correlation key", "message id", "message"}, time.monotonic() + 600
+        while left := set().union(*traces(ann, self.thalweg.root / "node1").values()) - own:
+            self.assertLess(time.monotonic(), deadline, left)
+            time.sleep(5)
+
+    def test_a_process_keeps_its_history_for_a_shorter_time(self):
+        self.api.deploy(one_task("brief") | one_task("usual"))
+        (old,), (usual,) = finish(self.api, "brief", businessId="soon-gone"), finish(self.api, "usual")
+        running = start(self.api, "brief")
+        refused = self.thalweg.cli("retention", "brief", "0s", check=False)
+        self.assertIn("would delete 1 instance", refused.stderr)
+        self.assertIn("shorter", self.thalweg.cli("retention", "brief", "36500d", check=False).stderr)
+        self.assertIn("No process", self.thalweg.cli("retention", "briefs", "1d", check=False).stderr)
+
+        self.thalweg.cli("retention", "brief", "1s", "--yes")
+
+        wait_for("the deletion", lambda: self.api.send("GET", f"/v2/process-instances/{old}")[0] == 404)
+        self.assertNotIn("soon-gone", json.dumps(read(self.api, "earliest")[0]))
+        for key in (usual, running):
+            self.api.call("GET", f"/v2/process-instances/{key}")
+        self.assertEqual(self.thalweg.cli("retention").stdout, "brief (<default>): 1s\n")
+        self.thalweg.cli("retention", "brief", "none")
+        self.assertEqual(self.api.call("GET", f"{OWN}/retentions")["items"], [])
+
+    def test_an_erasure_takes_only_ended_root_instances(self):
+        self.api.deploy(one_task("open"))
+        running, called = start(self.api, "open"), Person(self.api).called
+        for keys, status in [([], 400), ([running], 409), ([called], 409), ([str((2 << 51) - 1)], 404)]:
+            self.assertEqual(self.api.send("POST", f"{OWN}/erasures", {"processInstanceKeys": keys})[0], status, keys)
+        self.assertEqual(self.thalweg.cli("erasures").stdout, "no erasures\n")
+
+
+class Erasing(unittest.TestCase):
+    def find_each_marker(self, site, person):
+        flush(site.api)
+        wait_for("the history", lambda: "called instance" in traces(person, site.root / "node3/history").get("variable", ()))
+        found = traces(person, site.root)
+        self.assertEqual(set().union(*found.values()), set(person.markers))
+        self.assertEqual(tables_of_instances() - {*found, *REMOVED_ALIKE.split(), *OTHER_TABLES}, set())
+
+    def check_restore(self, site, backup, until, ann, bob):
+        site.run("restore", "--from", backup, "--data", "node9", "--trial", "--until", until, *site.key)
+        site.launch(9)
+        api = Api(wait_for("the restored server", lambda: site._url(9)))
+        api.call("GET", f"{OWN}/ready")
+        self.assertEqual(ann.found_in(served(api, ann)), set())
+        self.assertLessEqual({"variable", "called instance", "object"}, bob.found_in(served(api, bob)))
+        (erasure,) = api.call("GET", f"{OWN}/erasures")["items"]
+        completed(api, erasure["erasureKey"])
+        self.assertEqual(traces(ann, site.root / "node9"), {})
+        self.assertEqual(api.search("/v2/process-instances", processDefinitionId="slow"), [])
+
+    def test_nothing_is_left_on_any_node_or_after_a_restore(self):
+        site = Site(self.addCleanup, key=True, nodes=3, founding=["--groups", "3"])
+        site.serve("--lake", "lake", "--lake-every", "1h", log="1s")
+        api = site.api
+        api.deploy(MODELS | one_task("slow"))
+        bob = Person(api).add_loose_items()
+        backup = site.back_up()
+        ann = Person(api).add_loose_items()
+        slow = start(api, "slow", variables={"a": ann.mark("running at the restored moment")})
+        until = site.archived()
+        api.call("POST", f"/v2/jobs/{activate(api, 'slow')[0]['jobKey']}/completion", {})
+        self.find_each_marker(site, ann)
+        site.kill_node(3)
+
+        body = {"processInstanceKeys": [ann.key, slow], "otherKeys": ann.others, "reference": "ticket 7"}
+        key = api.call("POST", f"{OWN}/erasures", body)["erasureKey"]
+
+        self.assertEqual(ann.found_in(served(site.apis[2], ann)), set())
+        site.kill_node(2)
+        site.restart_node(2)
+        waiting = {1: "ERASED", 2: "ERASED", 3: "PENDING"}
+        wait_for("two nodes", lambda: states(api.call("GET", f"{OWN}/erasures/{key}"), "log") == waiting)
+        self.assertEqual(api.call("GET", f"{OWN}/erasures/{key}")["state"], "OPEN")
+        self.assertIn("variable", traces(ann, site.root / "node3"))
+        site.restart_node(3)
+        report = completed(api, key)
+        self.assertEqual((states(report, "lake"), states(report, "backups")[3]), ({None: "ERASED"}, "HELD"))
+        self.assertIn("node 3, state: erased on", site.cli("erasures", key, "--wait").stdout)
+        for folder in ("node1", "node2", "node3", "lake"):
+            self.assertEqual(traces(ann, site.root / folder), {}, folder)
+        erased = {int(ann.key), int(ann.called), int(slow)}
+        rows = [row for path in site.root.glob("node*/**/*.db") for row in rows_of(path)]
+        self.assertEqual({table for table, row in rows if row.get("processInstanceKey") in erased}, {"deleted_instance"})
+        self.assertEqual(set(bob.markers) - bob.found_in(served(site.apis[3], bob)), {"draft"})
+        site.kill()
+        self.check_restore(site, backup, until, ann, bob)
