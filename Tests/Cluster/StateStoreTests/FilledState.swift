@@ -48,6 +48,7 @@ func fillEverything(_ state: SQLiteState) throws {
     try state.insert(NodeOverrideRecord(key: Sample.key(243), processInstanceKey: Sample.key(100)))
     try state.insert(ProviderHealthRecord.blank)
     try state.insert(FailedExpressionRecord(key: Sample.key(244), processInstanceKey: Sample.key(100)))
+    try state.insert(DataSubjectRecord(key: Sample.key(245), processInstanceKey: Sample.key(100)))
     try state.insert(TypeArrivalRecord.blank)
     try state.insert(MessageLookupRecord.blank)
     try state.insert(PostponedInputRecord.blank)

@@ -112,6 +112,25 @@ import Testing
         }
     }
 
+    @Test func `a search for the instances of a person looks at no others`() throws {
+        // given
+        let (state, view) = (try SQLiteState.inMemory(), View.dataSubject)
+        let digests = [DataSubjectRecord.digest(of: "ann@example.com"), DataSubjectRecord.unknown]
+        let filter = SearchFilter.compare(field: view.position("digest"), .in, values: digests.map { .text($0) })
+
+        // when
+        let query = try SearchQuery(SearchRequest(view: view, filter: filter))
+
+        // then
+        for sql in [query.scan(after: nil), query.count()] {
+            let plan = try Self.plan(of: sql.text, state)
+            #expect(plan.contains { $0.contains("data_subject_digest (digest=?)") }, "\(plan): \(sql.text)")
+            #expect(!plan.contains { $0.hasPrefix("SCAN t0") }, "\(plan)")
+        }
+        // In the history, the terms of a partition's index name the instances to read.
+        #expect(query.indexFilter?.terms.map(\.count) == [2])
+    }
+
     @Test(arguments: [false, true])
     func `a page of the audit log in key order sorts nothing`(isDescending: Bool) throws {
         // given

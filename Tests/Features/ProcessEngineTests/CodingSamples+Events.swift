@@ -30,6 +30,7 @@ extension CodingSamples {
             )
         ),
         ("evaluationDeleted", EvaluationDeleted(key: key)),
+        ("dataSubjectNoted", DataSubjectNoted(DataSubjectRecord(key: key, digest: text, isShared: true))),
         ("expressionFailed", ExpressionFailed(FailedExpressionRecord(key: key, decisionID: text, reason: text))),
         ("pollReceiptStored", PollReceiptStored(.make { ($0.key, $0.idempotencyKey) = (key, text) })),
         ("pollReceiptChanged", PollReceiptChanged(.make { ($0.key, $0.receipt) = (key, .made(key)) })),

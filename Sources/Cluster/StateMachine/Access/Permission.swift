@@ -56,6 +56,8 @@ package struct Permission: Hashable, Sendable, CustomStringConvertible {
     package static let updateBatch = Permission("BATCH", "UPDATE")
     package static let readSystem = Permission("SYSTEM", "READ")
     package static let updateSystem = Permission("SYSTEM", "UPDATE")
+    /// Finding, exporting and erasing the data of a person.
+    package static let erase = Permission("SYSTEM", "ERASE")
     /// Granted by category.
     package static let readAudit = Permission("AUDIT_LOG", "READ")
 }

@@ -42,7 +42,15 @@ struct ExtensionRule: Sendable {
         .exclude,
         .warnings,
         .sensitive,
+        .subject,
     ]
+
+    private static let subject = ExtensionRule(
+        name: "subject",
+        attributes: ["value": .feel],
+        required: ["value"],
+        applies: { $0.kind == .process }
+    )
 
     private static let sensitive = ExtensionRule(
         name: "sensitive",
@@ -77,7 +85,9 @@ extension ModelBuilder {
             .filter { node in tree[node].namespace == .thalweg && Self.rule(named: tree[node].name) != nil }
         guard !nodes.isEmpty else { return }
         context.element.extensionElements = self.read(nodes, by: ExtensionRule.all)
-        if context.element[extension: "sensitive"] != nil { self.draft.featureLevel = 6 }
+        if ["sensitive", "subject"].contains(where: { context.element[extension: $0] != nil }) {
+            self.draft.featureLevel = 6
+        }
     }
 
     static func rule(named name: String) -> ExtensionRule? { ExtensionRule.all.first { $0.name == name } }

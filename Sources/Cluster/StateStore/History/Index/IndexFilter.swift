@@ -39,6 +39,8 @@ struct IndexFilter: Sendable {
                 addTerms(names: [.null], values)
             } else if view.showsOfInstance(field), field.name == "startedBy" {
                 addTerms(names: [.text(field.name)], values)
+            } else if view == .dataSubject, field.name == "digest" {
+                addTerms(names: [.text(view.name)], values)
             } else if field.type == .key {
                 return false
             } else if view == .variable {

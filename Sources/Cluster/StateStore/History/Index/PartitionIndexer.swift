@@ -131,6 +131,9 @@ final class PartitionIndexer {
             if row.values[1] != .null { try file.addTerm(.text("startedBy"), row.values[1], of: row.key) }
         }
         guard !kinds.isEmpty else { return }
+        try read(.dataSubject, ["digest"], of: kinds.keys.sorted()) { row in
+            try file.addTerm(.text(View.dataSubject.name), row.values[0], of: row.instance)
+        }
         for (view, fields) in IndexFile.countedFields {
             var tally = tallies.removeValue(forKey: view) ?? RowTally()
             let hasTerms = view == .variable

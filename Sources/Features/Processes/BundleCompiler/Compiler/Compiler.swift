@@ -69,6 +69,7 @@ struct Compiler {
         self.warningPlan = WarningPlan(root)
         var extensions = self.inputs(root["inputs"], of: &bundle)
         let content = self.process(root)
+        if let node = root["subject"] { extensions.append(self.subject(node)) }
         self.reportUnknownNames()
         extensions += self.sensitive(root)
         guard self.findings.error == nil else { return bundle }
@@ -106,6 +107,16 @@ struct Compiler {
                 self.findings.add(finding.rule, at: step ?? root, finding.message, advice: advice)
             }
         }
+    }
+
+    private mutating func subject(_ node: YAMLNode) -> XMLElement {
+        self.findings.stepID = nil
+        let formula = self.value(node)
+        if let fixed = (node.items ?? [node]).first(where: { $0.scalar?.hasPrefix("=") != true && !$0.isTemplate }) {
+            let advice = "Write an expression like =customer.email, or [] if runs are about nobody."
+            self.findings.add(.bundleValue, at: fixed, "The subject would be the same in every run.", advice: advice)
+        }
+        return XMLElement("thalweg:subject", ["value": "=" + formula.source])
     }
 
     /// A misspelt name would leave its value in the open, so it is an error.

@@ -56,6 +56,7 @@ struct Vocabulary: Sendable {
         Field("strict", .boolean, "With false, the bundle accepts every name that `accept` can have."), Self.accept,
         Field("inputs", .map(keys: .variable, Self.input), "What a run is started with."),
         Field("sensitive", .list(.text), "The inputs and results that are shown to nobody, like login.body.token."),
+        Field("subject", .anything, "Whom a run is about, like =customer.email, so that `thalweg erase` finds it."),
         Field("defaults", .object([Self.retry, Self.timeout]), "For each job that does not say it itself."),
         Field("steps", .steps, "What is done, in order.").required,
         Field("outputs", .map(keys: nil, .anything), "What a caller gets."),

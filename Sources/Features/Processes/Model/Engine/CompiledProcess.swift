@@ -38,6 +38,7 @@ final class CompiledProcess {
     let conditionReaders: [TextID: [ConditionReader]]
     let regions: RegionPlan?
     let cleanupPlan: CleanupPlan?
+    let subject: String?
     /// The names that have a type in some scope.
     let typedVariables: Set<TextID>
     /// The types that it names without a version, sorted.
@@ -72,6 +73,7 @@ final class CompiledProcess {
         self.conditionReaders = model.conditionReaders()
         self.regions = RegionPlan(model)
         self.cleanupPlan = CleanupPlan(model)
+        self.subject = model.subject
         self.typedVariables = Set(model.typeUses.map { TextID($0.object.variable) })
         self.typeNames = Set(model.typeUses.map(\.object.type).filter { !$0.contains("@") }).sorted()
         let policies = model.elements.compactMap { element in element.job?.policy.map { (TextID(element.id), $0) } }

@@ -21,7 +21,7 @@ package enum EngineRecords {
         DecisionInstanceRecord.self, LeaseSecretRecord.self, UndoRecord.self, UndoValueRecord.self,
         ProviderHealthRecord.self, FailedExpressionRecord.self, MessageLookupRecord.self, PostponedInputRecord.self,
         DeferredReplyRecord.self, MissedMessageRecord.self, PollReceiptRecord.self, RetiredDefinitionRecord.self,
-        HeldReportRecord.self,
+        HeldReportRecord.self, DataSubjectRecord.self,
     ]
 
     /// The searchable views of these records.
@@ -32,6 +32,6 @@ package enum EngineRecords {
         .authorizationDecision, .ruleMigration,
         .batchOperation, .batchItem, .timer, .file, .fileContent, .clusterVariable, .globalListener, .engineOptions,
         .resourceVersion, .decisionRequirements, .decisionDefinition, .decisionInstance, .failedExpression,
-        .definitionOrigin, .bufferedMessage,
+        .definitionOrigin, .bufferedMessage, .dataSubject,
     ]
 }

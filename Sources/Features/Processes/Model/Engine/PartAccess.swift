@@ -160,6 +160,9 @@ extension UsesRunRetries { var runRetries: RunRetries { part() } }
 protocol UsesRuntimeInstructions: PartUser {}
 extension UsesRuntimeInstructions { var runtimeInstructions: RuntimeInstructions { part() } }
 
+protocol UsesDataSubjects: PartUser {}
+extension UsesDataSubjects { var dataSubjects: DataSubjects { part() } }
+
 protocol UsesSensitivePlanner: PartUser {}
 extension UsesSensitivePlanner { var sensitivePlanner: SensitivePlanner { part() } }
 

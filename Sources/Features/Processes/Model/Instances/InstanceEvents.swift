@@ -7,7 +7,7 @@ extension EngineEvents {
     static let runtimeInstructions: [any EventKind.Type] = [InstructionsGiven.self, InstructionsRemoved.self]
 
     static let variables: [any EventKind.Type] = [
-        VariableCreated.self, VariableUpdated.self, SensitivePlacesLearned.self,
+        VariableCreated.self, VariableUpdated.self, SensitivePlacesLearned.self, DataSubjectNoted.self,
     ]
 
     static let incidents: [any EventKind.Type] = [IncidentCreated.self, IncidentResolved.self]

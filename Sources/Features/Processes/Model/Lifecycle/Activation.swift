@@ -5,7 +5,7 @@ struct Lifecycle: EnginePart, EmitsEvents, QueuesSteps, CallsBehaviors, UsesAdHo
     UsesConditions, UsesDataTypes, UsesExecutionListeners, UsesExpressions, UsesIncidents, UsesInstanceAuthorization,
     UsesJoins, UsesLoops, UsesMappings, UsesMessageWaits, UsesPlacements, UsesRegions, UsesRemoteStarts, UsesRewinds,
     UsesRuntimeInstructions, UsesServiceNodes, UsesSlots, UsesSuspensions, UsesTriggers, UsesUndo, UsesUndoLog,
-    UsesUserTasks, UsesVariables, UsesAwaitedWork, UsesCleanups, UsesOutputCollections
+    UsesUserTasks, UsesVariables, UsesAwaitedWork, UsesCleanups, UsesOutputCollections, UsesDataSubjects
 {
     let core: Core<Self>
 

@@ -244,6 +244,7 @@ extension Lifecycle {
 
     /// Runs after an instance has completed or was terminated.
     func instanceEnded(_ instance: ProcessInstanceRecord) throws {
+        try dataSubjects.noteAtEnd(of: instance.key)
         if instance.parentInstanceKey != nil { enqueue(.calledInstanceEnded(instance: instance.key)) }
         if !instance.tags.isEmpty, instance.parentInstanceKey == nil { try remoteStarts.reportEnd(of: instance) }
         try slots.releaseLocks(of: instance)

@@ -6,7 +6,7 @@ import Records
 ///
 /// It does not look at locks, so only `Variables` uses it, and `RegionVariables` for a region that holds them.
 struct VariableStore: EnginePart, EmitsEvents, UsesConditions, UsesDataTypes, UsesRegionVariables, UsesUndoLog,
-    UsesSensitiveValues
+    UsesSensitiveValues, UsesDataSubjects
 {
     let core: Core<Self>
 
@@ -116,6 +116,7 @@ struct VariableStore: EnginePart, EmitsEvents, UsesConditions, UsesDataTypes, Us
     func createAll(_ document: VariableDocument, scope: Key, instance: Key) throws {
         try sensitiveValues.expect(document, instance: instance)
         for entry in document.entries { try create(entry.name, entry.value, scope: scope, instance: instance) }
+        try dataSubjects.note(after: document, instance: instance)
     }
 
     func setAllLocal(_ document: VariableDocument, scope: Key, instance: Key, owner: ElementInstanceRecord? = nil)
@@ -125,10 +126,12 @@ struct VariableStore: EnginePart, EmitsEvents, UsesConditions, UsesDataTypes, Us
         for entry in document.entries {
             try setLocal(entry.name, entry.value, scope: scope, instance: instance, owner: owner)
         }
+        try dataSubjects.note(after: document, instance: instance)
     }
 
     func propagateAll(_ document: VariableDocument, chain: ArraySlice<Key>, instance: Key) throws {
         try sensitiveValues.expect(document, instance: instance)
         for entry in document.entries { try propagate(entry.name, entry.value, chain: chain, instance: instance) }
+        try dataSubjects.note(after: document, instance: instance)
     }
 }
