@@ -202,6 +202,14 @@ steps:
         [entry] = wait_for("the entry", lambda: self.api.search("/v2/audit-logs", actorId="otto", entityKey=variable, result="SUCCESS"))
         self.assertEqual(entry["entityDescription"], "pin")
 
+    def test_a_dry_run_shows_no_sensitive_value(self):
+        (self.site.files / "in.csv").write_text("name\nAda-the-row\n")
+        transform = f"{{from: {{file: {self.site.files}/in.csv}}, to: {{file: {self.site.files}/out.csv}}, variables: {{code: =code, pin: =pin}}, map: '{{name: name, code: code, pin: pin}}'}}"
+        text = f"{{name: dry, sensitive: [code, pin], inputs: {{code: string, pin: integer}}, steps: [{{transform: {transform}}}]}}"
+        report = str(self.site.run_bundle(text, "--dry-run", code="c0de-42", pin=98765432))
+        self.assertIn("Ada-the-row", report)
+        self.assertNotRegex(report, "c0de-42|98765432")
+
     def test_a_misspelt_declaration_is_refused(self):
         (self.site.root / "typo.bundle.yaml").write_text(GUIDE.replace("login.token]", "logn.token]"))
         result = self.site.cli("deploy", "typo.bundle.yaml", check=False)

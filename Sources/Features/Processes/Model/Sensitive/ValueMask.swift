@@ -15,14 +15,15 @@ enum ValueMask {
         }
     }
 
-    /// - Parameter other: gives what is shown for a text outside the paths.
+    /// - Parameter other: gives what is shown for a text outside the paths. A number that it would change is masked.
     static func shown(_ value: JSONValue, hiding paths: [ValuePath], other: (String) -> String = { $0 }) -> JSONValue {
         func inner(_ leads: (String) -> Bool) -> [ValuePath] {
             paths.filter { $0.first.map(leads) ?? true }.map { Array($0.dropFirst()) }
         }
         switch value {
         case .null: return value
-        case .bool, .number: return paths.contains([]) ? .string(text) : value
+        case .bool: return paths.contains([]) ? .string(text) : value
+        case .number(let own): return paths.contains([]) || other(own.text) != own.text ? .string(text) : value
         case .string(let own): return .string(paths.contains([]) ? text : other(own))
         case .array(let items):
             let ofAll = paths.filter { $0.first?.itemNumber == nil }
