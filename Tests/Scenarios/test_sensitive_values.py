@@ -93,7 +93,8 @@ class SensitiveValues(unittest.TestCase):
 name: fetch
 inputs: {{user: string, word: string}}
 steps:
-  - {{id: login, http: {{url: "{url}", method: POST, body: {{user: =user, password: =word}}}}}}
+  - {{id: account, set: {{user: =user, password: =word}}}}
+  - {{id: login, http: {{url: "{url}", method: POST, body: =account}}}}
   - {{id: header, set: "Bearer ${{{{ login.body.token }}}}"}}
   - {{id: get, http: {{url: "{url}", headers: {{Authorization: =header}}}}}}
   - {{id: say, shell: [/bin/echo, spoken, =login.body.token, =word]}}

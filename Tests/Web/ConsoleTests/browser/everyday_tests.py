@@ -37,6 +37,15 @@ class EverydayTests(BrowserTest):
         self.picture(page, name)
         self.check_accessibility(page)
 
+    def test_a_sensitive_value_is_shown_only_on_request(self):
+        file = self.file.with_name("locked.bundle.yaml")
+        file.write_text("{name: locked, inputs: {pin: {sensitive: true}}, steps: [{job: unlock}]}")
+        self.api.deploy(file)
+        page = self.open(self.node, f"instances/{self.api.start('locked', pin='x7q1')}")
+        expect(page.locator(".variables code")).to_have_text('"***"')
+        press(page, "Reveal")
+        expect(page.locator("dialog code")).to_have_text('"x7q1"')
+
     def test_a_run_gets_typed_inputs_waits_is_found_and_is_retried(self):
         page = self.open(self.node, "bundles/invoices", timezone_id="UTC")
         press(page, "Time: UTC")

@@ -15,24 +15,28 @@ extension ProcessModel {
     private static let credentialNames: Set = [
         "password", "passphrase", "authorization", "proxy-authorization", "clientsecret", "apikeyvalue",
     ]
-    /// Elsewhere, a fixed text under such a name is more likely the type or mapping of a column.
-    private static let credentialHolders: Set = ["with", "headers", "body", "form", "authentication", "connection"]
+    /// Where an argument has credentials, if it is passed whole. Outside these arguments, a fixed text under such a
+    /// name is more likely the type or mapping of a column.
+    private static let usualCredentials: [String: [ValuePath]] = [
+        "with": [["password"], ["body", "password"], ["form", "password"], ["headers", "authorization"]],
+        "headers": [["authorization"]], "body": [["password"]], "form": [["password"]], "connection": [["password"]],
+        "authentication": [["password"], ["token"], ["clientsecret"], ["apikeyvalue"]],
+    ]
 
     /// What its steps send as a password, or to authorize themselves.
     func sentCredentials() -> [SensitivePlace] {
         let senders = elements.indices.filter { elements[$0].job != nil || elements[$0].isServiceNode }
-        return senders.flatMap(inputFlows).compactMap { flow in
-            var path = flow.value.to
+        return senders.flatMap(inputFlows).flatMap { flow in
+            let path = flow.value.to
             let (name, holder) = (path.last ?? "", path.dropLast().last)
             let isText = flow.value.from.isEmpty
-            if name == "headers", flow.value.isCopy, !isText {
-                path.append("authorization")
-            } else if Self.credentialNames.contains(name) || name == "token" && holder == "authentication" {
-                if isText, let holder, !Self.credentialHolders.contains(holder) { return nil }
-            } else {
-                return nil
+            var members: [ValuePath] = []
+            if Self.credentialNames.contains(name) || name == "token" && holder == "authentication" {
+                if !isText || holder.map({ Self.usualCredentials[$0] != nil }) != false { members = [[]] }
+            } else if flow.value.isCopy, !isText {
+                members = Self.usualCredentials[name] ?? []
             }
-            return SensitivePlace(scope: flow.element, path: path.withoutItems, isCredential: true)
+            return members.map { SensitivePlace(scope: flow.element, path: path.withoutItems + $0, isCredential: true) }
         }
     }
 
