@@ -71,6 +71,25 @@ class SQLTests(DatabaseCase):
         self.maria.register(self.thalweg, "wrong", driver="FreeTDS")
         self.assert_broken("wrong", "tdsodbc")
 
+    def test_the_statement_for_a_missing_table_makes_one_that_keeps_a_row(self):
+        row = {"order": "ü 1", "count": 2**40, "net": 0.25, "day": "2027-01-31", "at": "2027-01-31T08:30:00", "ok": True}
+        types = ["string", "integer", "number", "date", "datetime", "boolean"]
+        columns = [{"name": name, "type": kind, "isKey": name == "order"} for name, kind in zip(row, types)]
+        for database in self.all:
+            question = {"connection": database.name, "table": "pro posed", "columns": columns}
+            before = self.thalweg.api.call("POST", "/thalweg/v1/inspections/tables", question)["found"]
+            self.assertEqual((before["columns"], "pro posed" in before["tables"]), (None, False))
+            self.sql(database, statements=[before["statement"]] * 2).result()
+            self.transform({"rows": [row]}, {"connection": database.name, "table": "pro posed"}).result()
+
+            after = self.thalweg.api.call("POST", "/thalweg/v1/inspections/tables", question)["found"]
+            self.assertEqual([column["name"] for column in after["columns"]], list(row))
+            self.assertEqual((after["primaryKey"], after["statement"]), (["order"], None))
+            self.assertEqual({"pro posed", "thalweg_state"} & set(after["tables"]), {"pro posed"})
+            name = "`pro posed`" if database is self.maria else '"pro posed"'
+            kept = f"select count(*) from {name} where count = {2**40} and net = 0.25 and day = '2027-01-31' and ok"
+            self.assertEqual(database.value(kept), "1", database.name)
+
     def test_only_allowed_hosts_are_reached(self):
         # The same servers, under a name that the runner does not allow.
         for database in self.servers:

@@ -9,6 +9,8 @@ import { button } from '../parts.mjs';
 import { mayOnInstances } from '../rights.mjs';
 import { linkTo } from '../route.mjs';
 import { t } from '../text.mjs';
+import { deployedOf, isPending, plannedTrigger } from '../trigger/plan.mjs';
+import { leaveBeside } from './asking.mjs';
 import { Deployment } from './deployment.mjs';
 import { askForDryRun } from './dry-run.mjs';
 import { fileKey } from './files.mjs';
@@ -19,10 +21,12 @@ import { rehearsalField } from './rehearsal.mjs';
 async function deploy(draft, deployment, { tenantId = draft.tenantId }) {
     const { format, id } = draft;
     const { deployments } = await deployment.send(tenantId);
+    await deployment.trigger?.save(tenantId);
     for (const { draftKey, place } of deployment.files) if (draftKey) draft.shelf.remove(draftKey, place);
     if (format.kind !== 'process') return { key: fileKey(format.kind, id, tenantId) };
     const processes = deployments.flatMap(item => item.processDefinition ?? []);
     const made = processes.find(one => one.processDefinitionId === id) ?? processes[0];
+    leaveBeside(draft, made.processDefinitionKey);
     return { ...made, key: made.processDefinitionKey };
 }
 
@@ -42,11 +46,12 @@ function askAboutDeployment(console, draft, formOf) {
     const load = async reader => {
         const own = { name, content, kind: format.kind, ids, base, draftKey: draft.key, place: draft.place };
         const companions = isProcess ? await companionsOf(reader, draft) : draft.imports;
-        return new Deployment(console, [own, ...companions]).review(reader, draft.tenantId);
+        const deployment = await new Deployment(console, [own, ...companions]).review(reader, draft.tenantId);
+        return Object.assign(deployment, { trigger: await plannedTrigger(reader, draft) });
     };
     const form = deployment => {
         const files = deployment.files.slice(1).map(file => file.name).join(', ');
-        const texts = [t(sentence, { name: draft.id }), files && t('editor.with', { files })];
+        const texts = [t(sentence, { name: draft.id }), files && t('editor.with', { files }), deployment.trigger?.text];
         const fields = [
             !draft.hasTenant && tenantField(),
             latest && rehearsalField(console, deployment.files, draft.tenantId),
@@ -63,7 +68,11 @@ function askToDeploy(console, draft) {
         title: t('editor.deploy'),
         send: values => deploy(draft, deployment, values),
         done: t('editor.deployed'),
-        then: ({ key }) => leave(console, linkTo('editor', key, from && { from, step })),
+        then({ key }) {
+            const panel = deployment.trigger && 'trigger';
+            if (panel) Object.assign(console.local, { chosen: panel, view: undefined });
+            leave(console, linkTo('editor', key, from ? { from, step } : panel && { panel }));
+        },
     }));
 }
 
@@ -99,19 +108,25 @@ export function actions(console, draft) {
         title: t('editor.discard'),
         kind: 'danger',
         text: t('editor.discard-text'),
-        send: async () => draft.forget(),
+        async send() {
+            draft.forget();
+            leaveBeside(draft);
+        },
         then: () =>
             leave(console, from ? linkTo('editor', from, { step }) : linkTo('editor', draft.base && draft.key)),
     };
     const disabled = !draft.isValid;
     const mayRun = draft.format.kind === 'process' && mayOnInstances(console, 'CREATE', draft.id);
+    // With a trigger, nobody needs to start it.
+    const startsItself = draft.isBundle && (deployedOf(draft)?.length > 0 || isPending(draft));
+    const [deployKind, runKind] = startsItself ? ['primary', ''] : ['', 'primary'];
     const back = () => console.go(linkTo('editor', from, { step }));
     return [
         draft.isChanged && formButton(console, discarding),
         button(t('editor.download'), () => saveFile(draft.text, draft.savedName)),
         draft.format.kind === 'process' && button(t('preview.start'), () => askForDryRun(console, draft), { disabled }),
-        button(t('editor.deploy'), () => askToDeploy(console, draft), { disabled }),
-        mayRun && button(t('editor.run'), () => askToRun(console, draft), { disabled, kind: 'primary' }),
+        button(t('editor.deploy'), () => askToDeploy(console, draft), { disabled, kind: deployKind }),
+        mayRun && button(t('editor.run'), () => askToRun(console, draft), { disabled, kind: runKind }),
         from && button(t('editor.back'), back, { kind: 'primary' }),
     ];
 }

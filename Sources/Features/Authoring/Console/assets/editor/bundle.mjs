@@ -7,6 +7,7 @@ import { templateOf } from '../steps/gallery.mjs';
 import { pageOf, showPlace, stepsView } from '../steps/view.mjs';
 import { t } from '../text.mjs';
 import { lineOf } from '../yaml/edit.mjs';
+import { bundleNames } from './bundle-names.mjs';
 import { CodeArea } from './code.mjs';
 import { completionsAt } from './completion.mjs';
 import { dryRunCard } from './dry-run.mjs';
@@ -29,7 +30,7 @@ function code(console, draft) {
             const step = stepsIn(draft.entries).findLast(({ siblings }) => siblings[0].line <= line)?.value;
             if (step !== console.local.step) console.change({ step, chosen: undefined });
         };
-        const complete = (text, offset) => completionsAt(console.local.schema, text, offset);
+        const complete = (text, offset) => completionsAt(console.local.schema, text, offset, () => bundleNames(draft));
         areas.set(draft, new CodeArea(frame, draft.text, { changed: text => draft.change(text), moved, complete }));
         const { line } = console.local;
         const go = () => (line ? areas.get(draft).goTo(line, Infinity) : goToStep(draft, console.route.query.step));

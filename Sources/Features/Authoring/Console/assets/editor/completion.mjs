@@ -1,5 +1,6 @@
 // What can be written at a place in a bundle, according to the JSON Schema of bundles.
 
+import { feelName } from './names.mjs';
 import { cursor, entriesOf, stepsIn } from './yaml.mjs';
 
 /** A schema and all that it refers to or offers as alternatives. */
@@ -58,10 +59,18 @@ function namesAt(entries, entry) {
     return [...inputs, ...steps, ...items].map(label => ({ label }));
 }
 
-function candidates(schema, entries, entry) {
+/** What follows the dot of a path such as `load.`. */
+function membersAt(typed, known) {
+    const before = /[\w.]*(?=\.\w*$)/.exec(typed)[0];
+    return known()
+        .filter(({ parts }) => parts.slice(0, -1).join('.') === before && parts.length > 1)
+        .map(({ parts, sample }) => ({ label: parts.at(-1), text: feelName(parts.at(-1)), description: sample }));
+}
+
+function candidates(schema, entries, entry, known) {
     const typed = entry.value.split(cursor)[0];
     const isExpression = /^=|\$\{\{(?![^]*\}\})/.test(typed) || ['if', 'each', 'collect'].includes(entry.key);
-    if (isExpression) return /\.\w*$/.test(typed) ? [] : namesAt(entries, entry);
+    if (isExpression) return /\.\w*$/.test(typed) ? membersAt(typed, known) : namesAt(entries, entry);
     if (/[^\w-]/.test(typed)) return [];
     if (entry.key !== undefined) return valuesOf(schemasAt(schema, [...entry.path, entry.key]));
     const schemas = schemasAt(schema, entry.path);
@@ -74,14 +83,15 @@ function candidates(schema, entries, entry) {
 }
 
 /**
+ * @param {() => import('./bundle-names.mjs').Name[]} [known] gives the paths of inputs and results
  * @returns {{start: number, items: {label: string, text: string, description?: string}[]}} each item's `text` replaces
  *     what is between `start` and the offset
  */
-export function completionsAt(schema, text, offset) {
+export function completionsAt(schema, text, offset, known = () => []) {
     const entries = entriesOf(text.slice(0, offset) + cursor + text.slice(offset));
     const entry = entries.find(({ value }) => value.includes(cursor));
     const word = /\w*$/.exec(text.slice(Math.max(0, offset - 64), offset))[0];
-    const all = entry && !/^\w/.test(text.slice(offset, offset + 1)) ? candidates(schema, entries, entry) : [];
+    const all = entry && !/^\w/.test(text.slice(offset, offset + 1)) ? candidates(schema, entries, entry, known) : [];
     const distinct = new Map(all.map(item => [item.label, { text: item.label, ...item }]));
     const fits = item => item.label.toLowerCase().startsWith(word.toLowerCase()) && item.text !== word;
     return { start: offset - word.length, items: [...distinct.values()].filter(fits) };

@@ -4,6 +4,7 @@ import { command, query } from '../api.mjs';
 import { declaredForm } from '../declared.mjs';
 import { h } from '../element.mjs';
 import { askForm, tenantField } from '../forms.mjs';
+import { sampleTrigger } from '../import/inspections.mjs';
 import { format } from '../locale.mjs';
 import { problemText } from '../notices.mjs';
 import { parseOutline } from '../outline.mjs';
@@ -82,7 +83,7 @@ async function follow(console, draft, trial) {
  */
 export function askForDryRun(console, draft) {
     const inputs = draft.isBundle
-        ? declaredForm(parseOutline(draft.report.model).inputs)
+        ? declaredForm(parseOutline(draft.report.model).inputs, { trigger: JSON.stringify(sampleTrigger(draft)) })
         : {
               fields: [{ ...variablesInput(), hint: t('preview.variables') }],
               read: (/** @type {any} */ values) => typedObject(values.variables),

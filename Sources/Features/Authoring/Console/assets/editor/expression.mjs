@@ -3,6 +3,7 @@
 import { Reader } from '../api.mjs';
 import { h } from '../element.mjs';
 import { render } from '../render.mjs';
+import { bundleNames, loadResults } from './bundle-names.mjs';
 import { decodedFile, deployedFiles } from './files.mjs';
 import { draftWith } from './links.mjs';
 import { keysOfForm, namesIn, suggestionsAt } from './names.mjs';
@@ -31,7 +32,8 @@ async function prepare(draft) {
         known.set(link.id, keysOfForm(JSON.parse(drafted ?? (file ? decodedFile(file.content) : '{}'))));
     };
     const listing = functions ?? reader.get('/thalweg/v1/feel-functions').then(({ items }) => (functions = items));
-    await Promise.allSettled([listing, ...draft.links.filter(link => link.kind === 'form').map(readForm)]);
+    const forms = draft.links.filter(link => link.kind === 'form').map(readForm);
+    await Promise.allSettled([listing, draft.isBundle && loadResults(draft, reader), ...forms]);
 }
 
 function draw() {
@@ -68,7 +70,10 @@ function accept({ start, text }) {
 function suggest(area, draft, isFEEL) {
     const known = { functions: functions ?? [], own: area.value, isFEEL };
     const linked = [...(formKeys.get(draft)?.values() ?? [])].flat();
-    const names = [...(draft.isBundle ? [] : namesIn(draft.format.name, draft.session, known)), ...linked];
+    const { path } = area.dataset;
+    const names = draft.isBundle
+        ? bundleNames(draft, path && JSON.parse(path), isFEEL)
+        : [...namesIn(draft.format.name, draft.session, known), ...linked];
     const items = suggestionsAt(area.value, area.selectionStart, { ...known, names });
     close();
     if (items.length === 0) return;

@@ -92,7 +92,11 @@ export async function loadCatalogue(reader, console, tenantId) {
     // An older cluster of the fleet lacks some of these routes.
     const latest = { isLatestVersion: true, tenantId };
     const [readsFiles, listing] = [sees('RESOURCE READ'), { tenantId, limit: 1_000 }];
-    const { builtIn, plugins, ...names } = await allOf({
+    const listed =
+        (sees('RESOURCE CREATE') ?? sees('SECRET READ') ?? sees('SYSTEM UPDATE')) &&
+        reader.all('/thalweg/v1/connections/search', { tenantId });
+    const { builtIn, plugins, connections, ...names } = await allOf({
+        connections: listed?.then(all => all.map(one => ({ ...one, kind: one.type }))),
         builtIn: reader.find('/thalweg/v1/job-kinds'),
         plugins: reader.get('/thalweg/v1/plugins'),
         form: named('formId', readsFiles && reader.find('/thalweg/v1/forms')),
@@ -105,11 +109,7 @@ export async function loadCatalogue(reader, console, tenantId) {
             'processDefinitionId',
             sees('PROCESS_DEFINITION READ_PROCESS_DEFINITION') && allProcesses(reader, console.kept),
         ),
-        connection: named(
-            'name',
-            (sees('SECRET READ') ?? sees('SYSTEM UPDATE')) &&
-                reader.all('/thalweg/v1/connections/search', { tenantId }),
-        ),
+        connection: named('name', listed),
         service: named('service', readsFiles && reader.ask('/thalweg/v1/services/listing', listing)),
         type: named('name', readsFiles && reader.get(`/thalweg/v1/types?${new URLSearchParams(listing)}`)),
     });
@@ -118,7 +118,7 @@ export async function loadCatalogue(reader, console, tenantId) {
         .flatMap(({ id, manifest }) =>
             Object.entries(manifest?.jobs ?? {}).map(([name, job]) => pluginJob(`thalweg:${id}.${name}`, job)),
         );
-    return { names, jobs: [...(builtIn?.items ?? []), ...added] };
+    return { names, connections, jobs: [...(builtIn?.items ?? []), ...added] };
 }
 
 /** The names of a kind that are deployed or drafted. */

@@ -10,6 +10,9 @@ const keywords = new Set(
 const literals = /"(?:[^"\\]|\\[^])*(?:(")|\\?$)|\/\/.*(\n)?|\/\*[^]*?(?:(\*\/)|$)/g;
 const shownItems = 50;
 
+/** A name as an expression writes it. */
+export const feelName = name => (path.test(name) && !name.includes('.') && !keywords.has(name) ? name : `\`${name}\``);
+
 /** The attributes of a model that name a variable. */
 const setters = ['resultVariable', 'inputElement', 'outputCollection', 'target', 'variable', 'selectionVar'];
 
@@ -76,8 +79,8 @@ function expressionBefore(before, isFEEL) {
 }
 
 /**
- * @param {{names: string[], functions: {name: string, signatures: string[][]}[], isFEEL?: boolean}} known with
- *     `isFEEL`, the text is an expression without beginning with `=`
+ * @param {{names: (string | {parts: string[], sample?: string})[], functions: {name: string, signatures: string[][]}[],
+ *     isFEEL?: boolean}} known with `isFEEL`, the text is an expression without beginning with `=`
  * @returns {{label: string, text: string, start: number, description?: string}[]} `text` replaces what is between
  *     `start` and the offset
  */
@@ -88,10 +91,11 @@ export function suggestionsAt(text, offset, { names, functions, isFEEL }) {
     const parts = typed.split('.');
     const begun = parts.pop();
     const isBegun = (name, start) => name.toLowerCase().startsWith(start.toLowerCase());
-    const labels = names
-        .map(name => name.split('.'))
-        .filter(own => own.length > parts.length && parts.every((part, index) => own[index] === part))
-        .map(own => own[parts.length]);
+    const inner = names
+        .map(name => (name.parts ? name : { parts: name.split('.') }))
+        .filter(({ parts: own }) => own.length > parts.length && parts.every((part, index) => own[index] === part));
+    const labels = inner.map(name => name.parts[parts.length]);
+    const sampleOf = label => inner.find(name => name.parts.slice(parts.length).join() === label)?.sample;
     const words = parts.length === 0 ? ['true', 'false', 'null'] : [];
     const variables = [...new Set([...labels.sort(), ...words])].filter(label => isBegun(label, begun));
     // A whole name or keyword needs no list, which would only take the next Enter.
@@ -104,6 +108,11 @@ export function suggestionsAt(text, offset, { names, functions, isFEEL }) {
         return tail === undefined ? [] : [{ label: name, text: `${name}(`, start: offset - tail.length, description }];
     };
     const calls = parts.length === 0 ? functions.flatMap(call).sort((one, other) => one.start - other.start) : [];
-    const items = variables.map(label => ({ label, text: label, start: offset - begun.length }));
+    const items = variables.map(label => ({
+        label,
+        text: labels.includes(label) ? feelName(label) : label,
+        start: offset - begun.length,
+        ...(sampleOf(label) && { description: sampleOf(label) }),
+    }));
     return [...items, ...calls].slice(0, shownItems);
 }

@@ -68,7 +68,7 @@ async function load(reader, console) {
         if (!origin && !shelved.draft) return {};
         local.draft = new Draft(console, route.key, origin ?? {}, shelved);
         local.draft.session?.select([local.draft.format.kind === 'process' ? route.query.step : origin?.id]);
-        local.chosen ??= templateOf(route.key)?.opens;
+        local.chosen ??= templateOf(route.key)?.opens ?? route.query.panel;
     }
     const { draft } = local;
     if (draft.isBundle) local.schema ??= await reader.get('/thalweg/v1/bundles/schema.json');

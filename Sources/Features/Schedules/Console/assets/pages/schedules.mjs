@@ -171,7 +171,7 @@ function deadLetters(console, schedule) {
     );
 }
 
-const webhookPath = ({ name, tenantId }) =>
+export const webhookPath = ({ name, tenantId }) =>
     `${basePath}/thalweg/v1/webhooks/${name}${tenantId === '<default>' ? '' : `?tenantId=${tenantId}`}`;
 
 function view(console, schedule) {

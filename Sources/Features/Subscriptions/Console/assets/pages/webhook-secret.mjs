@@ -5,7 +5,7 @@ import { formButton } from '../forms.mjs';
 import { dialog } from '../parts.mjs';
 import { t } from '../text.mjs';
 
-const newSecret = () => `whsec_${btoa(String.fromCharCode(...crypto.getRandomValues(new Uint8Array(32))))}`;
+export const newSecret = () => `whsec_${btoa(String.fromCharCode(...crypto.getRandomValues(new Uint8Array(32))))}`;
 
 export const secretDialog = secret => console =>
     dialog(console, {
