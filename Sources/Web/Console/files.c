@@ -56,6 +56,9 @@ static const void *const files[] = {
     "assets/css/frame.css", (const unsigned char[]){
 #embed "Site/assets/css/frame.css"
     , 0},
+    "assets/css/import.css", (const unsigned char[]){
+#embed "../../Features/Authoring/Console/assets/css/import.css"
+    , 0},
     "assets/css/inbox.css", (const unsigned char[]){
 #embed "../../Features/Inbox/Console/assets/css/inbox.css"
     , 0},
@@ -193,6 +196,12 @@ static const void *const files[] = {
     , 0},
     "assets/editor/actions.mjs", (const unsigned char[]){
 #embed "../../Features/Authoring/Console/assets/editor/actions.mjs"
+    , 0},
+    "assets/editor/asking.mjs", (const unsigned char[]){
+#embed "../../Features/Authoring/Console/assets/editor/asking.mjs"
+    , 0},
+    "assets/editor/bundle-names.mjs", (const unsigned char[]){
+#embed "../../Features/Authoring/Console/assets/editor/bundle-names.mjs"
     , 0},
     "assets/editor/bundle.mjs", (const unsigned char[]){
 #embed "../../Features/Authoring/Console/assets/editor/bundle.mjs"
@@ -337,6 +346,27 @@ static const void *const files[] = {
     , 0},
     "assets/icon.svg", (const unsigned char[]){
 #embed "Site/assets/icon.svg"
+    , 0},
+    "assets/import/allowances.mjs", (const unsigned char[]){
+#embed "../../Features/Authoring/Console/assets/import/allowances.mjs"
+    , 0},
+    "assets/import/inspections.mjs", (const unsigned char[]){
+#embed "../../Features/Authoring/Console/assets/import/inspections.mjs"
+    , 0},
+    "assets/import/mapping.mjs", (const unsigned char[]){
+#embed "../../Features/Authoring/Console/assets/import/mapping.mjs"
+    , 0},
+    "assets/import/matching.mjs", (const unsigned char[]){
+#embed "../../Features/Authoring/Console/assets/import/matching.mjs"
+    , 0},
+    "assets/import/proposals.mjs", (const unsigned char[]){
+#embed "../../Features/Authoring/Console/assets/import/proposals.mjs"
+    , 0},
+    "assets/import/sample.mjs", (const unsigned char[]){
+#embed "../../Features/Authoring/Console/assets/import/sample.mjs"
+    , 0},
+    "assets/import/statement.mjs", (const unsigned char[]){
+#embed "../../Features/Authoring/Console/assets/import/statement.mjs"
     , 0},
     "assets/json.mjs", (const unsigned char[]){
 #embed "Site/assets/json.mjs"
@@ -926,6 +956,9 @@ static const void *const files[] = {
     "assets/texts/fleet.mjs", (const unsigned char[]){
 #embed "../../Features/Fleet/Console/assets/texts/fleet.mjs"
     , 0},
+    "assets/texts/import.mjs", (const unsigned char[]){
+#embed "../../Features/Authoring/Console/assets/texts/import.mjs"
+    , 0},
     "assets/texts/inbox.mjs", (const unsigned char[]){
 #embed "../../Features/Inbox/Console/assets/texts/inbox.mjs"
     , 0},
@@ -1006,6 +1039,12 @@ static const void *const files[] = {
     , 0},
     "assets/time-chart.mjs", (const unsigned char[]){
 #embed "Site/assets/time-chart.mjs"
+    , 0},
+    "assets/trigger/plan.mjs", (const unsigned char[]){
+#embed "../../Features/Authoring/Console/assets/trigger/plan.mjs"
+    , 0},
+    "assets/trigger/view.mjs", (const unsigned char[]){
+#embed "../../Features/Authoring/Console/assets/trigger/view.mjs"
     , 0},
     "assets/variable-filter.mjs", (const unsigned char[]){
 #embed "Site/assets/variable-filter.mjs"
