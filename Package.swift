@@ -281,7 +281,7 @@ let targets: [Target] = [
     .feature("Doctor", uses: ["KeyRotationFeature"]),
     .feature("Drills", uses: ["RunnersFeature"]),
     .model("Drills", named: "DrillsModel", .cold, uses: ["StateMachine"]),
-    .feature("Erasure", uses: ["LakeFeature", "Schedules"]),
+    .feature("Erasure", uses: ["BPMNParsing", "LakeFeature", "Schedules"]),
     .model("Erasure", .cold, uses: ["Objects", "Subscriptions"]),
     .feature("Events", .standard, uses: ["ProcessEngine"]),
     .model("Events", named: "EventStream", .hot, uses: ["InstanceRecords", "JSON"]),

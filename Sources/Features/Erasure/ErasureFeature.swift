@@ -11,8 +11,13 @@ package struct ErasureFeature: Feature {
     package init() {}
 
     package var module: Module? { .erasure }
-    package var routes: [Route] { ErasureRoutes.routes + RetentionRoutes.routes }
-    package var commands: Subcommands { [.security: [ErasuresCommand.self, RetentionCommand.self]] }
+    package var routes: [Route] {
+        ErasureRoutes.routes + RetentionRoutes.routes + PersonRoutes.routes + DutyRoutes.routes
+    }
+    package var viewRules: [ViewRule] { [ViewRule(.duty) { $0.all(if: $0.access.allows(.erase)) }] }
+    package var commands: Subcommands {
+        [.security: [EraseCommand.self, ErasuresCommand.self, KeepCommand.self, RetentionCommand.self]]
+    }
 
     package func nodeService(on node: NodeContext) -> (any NodeService)? { ErasureService(node) }
 

@@ -26,7 +26,7 @@ enum ErasureRoutes {
                 try await call.erase(instances: new.instances, others: new.others, reference: new.reference)
             )
         },
-        Route(.GET, path, "List the erasures", needs: .administrator, gives: ItemList<ErasureReport>.shape) { call in
+        Route(.GET, path, "List the erasures", needs: .cluster(.erase), gives: ItemList<ErasureReport>.shape) { call in
             let (service, rules) = try await call.erasureRules()
             return .message(ItemList(rules.erasures.reversed().map(service.report)))
         },
@@ -34,14 +34,14 @@ enum ErasureRoutes {
             .GET,
             path + "/{erasureKey}",
             "Show the report of an erasure",
-            needs: .administrator,
+            needs: .cluster(.erase),
             gives: ErasureReport.shape
         ) { call in .message(try await call.report(on: try call.key("erasureKey"))) },
     ]
 }
 
 extension Call {
-    private static var referenceBytes: Int { 500 }
+    static var referenceBytes: Int { 500 }
 
     func erasureRules() async throws(Problem) -> (service: ErasureService, rules: ErasureService.Rules) {
         guard let service = services[ErasureService.self], let rules = await service.currentRules() else {
@@ -63,7 +63,8 @@ extension Call {
     /// - Parameters:
     ///   - instances: ended root instances, also deleted or expired ones, which the lake and the backups may have.
     ///   - others: see `ErasureRecord.others`. Keys of nothing are ignored.
-    func erase(instances: [Key], others: [Key], reference: String) async throws -> ErasureReport {
+    ///   - isKeyed: whether the request's idempotency key applies, which can stand for only one erasure.
+    func erase(instances: [Key], others: [Key], reference: String, isKeyed: Bool = true) async throws -> ErasureReport {
         var erasure = ErasureRecord.blank
         (erasure.instances, erasure.others) = (Set(instances).sorted(), Set(others).sorted())
         (erasure.reference, erasure.actor) = (reference, access?.subject)
@@ -86,7 +87,9 @@ extension Call {
             command.isCheck = true
             _ = try await asNode.submitFurther(Command(command))
         }
-        let answer = try await asNode.submit(Command(RecordErasure(erasure)))
+        try await Duties(on: service.node).requireNone(instances: erasure.instances, objects: erasure.others)
+        let command = Command(RecordErasure(erasure))
+        let answer = try await isKeyed ? asNode.submit(command) : asNode.submitFurther(command)
         guard case .made(let key, _) = answer else { throw Self.unexpectedAnswer(RecordErasure.name) }
         note?.set(description: "erasure \(key), of \(count) keys")
         // If this fails, the nodes go on by themselves.

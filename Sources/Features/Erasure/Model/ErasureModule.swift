@@ -8,12 +8,20 @@ extension Module {
     package static let erasure = Module(
         "erasure",
         eventNumbers: 7_000...7_099,
-        records: [DeletedSpanRecord.self, ErasureRecord.self, RetentionRecord.self, ErasureVersionRecord.self],
+        records: [
+            DeletedSpanRecord.self, ErasureRecord.self, RetentionRecord.self, ErasureVersionRecord.self,
+            DutyRecord.self,
+        ],
+        views: [.duty],
         events: [
             ErasureSaved.self, ErasureConfirmed.self, RetentionSaved.self, RetentionRemoved.self, SpanDeleted.self,
+            DutyAdded.self, DutyLifted.self,
             LogAdvanced.self,
         ],
-        commands: [RecordErasure.self, ConfirmErasures.self, DeleteItems.self, DeleteTraces.self, SetRetention.self]
+        commands: [
+            RecordErasure.self, ConfirmErasures.self, DeleteItems.self, DeleteTraces.self, SetRetention.self,
+            AddDuty.self, LiftDuty.self,
+        ]
     )
 }
 

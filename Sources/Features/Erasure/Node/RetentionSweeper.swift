@@ -30,12 +30,17 @@ struct RetentionSweeper {
 
     /// - Returns: whether more may be due.
     private func sweep(_ rule: RetentionRecord) async throws -> Bool {
-        let request = rule.expired(at: service.node.clock.expiryTime, limit: Self.pageSize)
-        let rows = try await service.node.queries.search(request, consistency: .linearizable).rows
-        // The keys are chosen here.
-        let keys = rows.compactMap { $0.integer("processInstanceKey", of: .processInstance) }.map { Key($0) }
-        for command in DeleteItems.all(instances: keys) { try await service.send(command) }
-        return rows.count == Self.pageSize
+        var request = rule.expired(at: service.node.clock.expiryTime, limit: Self.pageSize)
+        while true {
+            let rows = try await service.node.queries.search(request, consistency: .linearizable).rows
+            guard let last = rows.last else { return false }
+            let keys = rows.map { $0.key("processInstanceKey", of: .processInstance) }
+            let held = try await Duties(on: service.node).holds(instances: keys)
+            let free = keys.filter { held[$0] == nil }
+            for command in DeleteItems.all(instances: free) { try await service.send(command) }
+            guard free.isEmpty, rows.count == Self.pageSize else { return rows.count == Self.pageSize }
+            request.position = .after(request.cursor(of: last))
+        }
     }
 }
 

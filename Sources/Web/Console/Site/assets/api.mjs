@@ -54,7 +54,7 @@ function answered(response, text) {
     throw new Problem(response.status, body.title ?? response.statusText, body.detail ?? String(body).slice(0, 500));
 }
 
-async function request(method, path, { body, signal, headers, cluster, time = queryTime } = {}) {
+async function request(method, path, { body, signal, headers, cluster, isRaw, time = queryTime } = {}) {
     const isPlain = body === undefined || body instanceof FormData || body instanceof Blob;
     const sent = addressed(method, path, cluster);
     const fields = { ...sent.fields, ...headers };
@@ -76,6 +76,7 @@ async function request(method, path, { body, signal, headers, cluster, time = qu
         // Whether a command that got no answer in time was carried out is not known.
         throw end.aborted ? new Problem(504, 'TIMEOUT', '') : new Problem(0, 'UNREACHABLE', '');
     }
+    if (isRaw && response.ok) return text;
     const answer = answered(response, text);
     return isShown ? restrictedResponse(path, answer) : answer;
 }
@@ -107,10 +108,11 @@ const pauses = [300, 1_000, 2_000];
  * @param {string} method
  * @param {string} path
  * @param {object | FormData | Blob} [body]
- * @param {{cluster?: string | null, time?: number}} [options] `time` is how many milliseconds it may take
+ * @param {{cluster?: string | null, time?: number, isRaw?: boolean}} [options] `time` is how many milliseconds it may
+ *     take; `isRaw` gives the response as text, in which large numbers stay exact
  */
-export async function command(method, path, body, { cluster, time = commandTime } = {}) {
-    const options = { body, cluster, headers: { 'Idempotency-Key': requestKey() }, time };
+export async function command(method, path, body, { cluster, isRaw, time = commandTime } = {}) {
+    const options = { body, cluster, isRaw, headers: { 'Idempotency-Key': requestKey() }, time };
     for (const pause of pauses) {
         try {
             return await request(method, path, options);
