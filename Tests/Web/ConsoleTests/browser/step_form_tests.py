@@ -145,6 +145,30 @@ class StepFormTests(BrowserTest):
         self.assertEqual(self.sql("erp", "select amount from booking where id = 21"), [(7,)])
 
     @long
+    def test_a_loop_with_a_step_inside_is_typed_key_by_key(self):
+        page = self.open(self.node, "editor/new-export-query")
+        press(page, "Add a step")
+        page.keyboard.type("loop\n[1, 2]")
+        press(page, "+ Add a step here")
+        page.keyboard.type("compute\n")
+        page.get_by_label("Kind of value: Value").select_option("object")
+        page.get_by_label("Value: name 1").fill("twice")
+        page.keyboard.press("Tab")
+        page.keyboard.type("=itme * 2")
+        expect(page.locator(".step-form .field-note")).to_contain_text("itme")
+        self.picture(page, "steps-mistake")
+        page.keyboard.press("Control+a")
+        page.keyboard.press("Backspace")
+        page.keyboard.type("=2 * item")
+        page.locator(".step-list [data-step=loop]").click()
+        press(page, "Move up")
+        self.expect_valid(page)
+        press(page, "YAML")
+        typed = "steps:\n  - id: loop\n    each: '[1, 2]'\n    steps:\n      - id: value\n        set:\n"
+        text = page.get_by_label("Source of the bundle").input_value()
+        self.assertIn(typed + "          twice: =2 * item\n  - id: export\n", text)
+
+    @long
     def test_the_other_templates_run(self):
         mails = Mailbox()
         server = Controller(mails, hostname="127.0.0.1", port=free_ports(1)[0])

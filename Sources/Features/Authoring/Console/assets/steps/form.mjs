@@ -310,7 +310,7 @@ function structureView(slot, switcher) {
     const label = rowLabel ? { 'aria-label': rowLabel } : { 'aria-labelledby': `${id}-label` };
     return h(
         'div',
-        { class: `step-field is-wide is-${field.kind}`, key: name, role: 'group', ...label },
+        { class: `step-field is-wide is-${field.kind}`, key: field.name, role: 'group', ...label },
         rowLabel ? switcher : [head(slot, switcher, 'strong'), hintOf(slot)],
         notes,
         body(),
@@ -338,7 +338,7 @@ function fieldView(given) {
     const isWide = isLong(field) || field.kind === 'expression' || field.name === 'subject';
     return h(
         'div',
-        { class: `step-field${isWide || path.length === 0 ? ' is-wide' : ''}`, key: name },
+        { class: `step-field${isWide || path.length === 0 ? ' is-wide' : ''}`, key: field.name },
         rowLabel ? h('div', { class: 'field-line' }, h('div', null, input), switcher) : [head(slot, switcher), input],
         h('div', { key: 'notes' }, fieldNotes(slot.notes)),
         !rowLabel && hintOf(slot),
