@@ -319,7 +319,7 @@ function structureView(slot, switcher) {
 
 /** @type {(given: Slot) => unknown} */
 function fieldView(given) {
-    const { step, path, value, name, rowLabel } = given;
+    const { step, path, value, rowLabel } = given;
     const alias = step.aliasAt?.(path);
     if (alias) return rawView(given, alias);
     const variants = given.field.variants ?? (given.field.kind === 'any' ? [anything, listOfAny, mapOfAny] : undefined);
