@@ -44,6 +44,7 @@ import Testing
         "}/failed-expressions": #"{"jobLeaseToken":"a","failures":[]}"#,
         "}/beginning": #"{"jobLeaseToken":"a"}"#, "}/outcome": #"{"action":"REPEAT"}"#,
         "}/forwarding": #"{"jobLeaseToken":"a","address":"a"}"#,
+        "inspections/file": #"{"from":{"file":"a.csv"}}"#, "inspections/tables": #"{"connection":"host"}"#,
         "}/modification": #"{"terminateInstructions":[{"elementId":"Work"}]}"#,
     ]
 
