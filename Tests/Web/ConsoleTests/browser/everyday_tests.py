@@ -41,7 +41,7 @@ class EverydayTests(BrowserTest):
         file = self.file.with_name("locked.bundle.yaml")
         file.write_text("{name: locked, inputs: {pin: {sensitive: true}}, steps: [{job: unlock}]}")
         self.api.deploy(file)
-        page = self.open(self.node, f"instances/{self.api.start('locked', pin='x7q1')}")
+        page = self.open(self.node, f"instance/{self.api.start('locked', pin='x7q1')}")
         expect(page.locator(".variables code")).to_have_text('"***"')
         press(page, "Reveal")
         expect(page.locator("dialog code")).to_have_text('"x7q1"')
