@@ -188,6 +188,10 @@ def latest(site, model):
 
 recipe(r"/bundles/.*/(inputs|source)")(lambda site, _: Sample([latest(site, "plain")]))
 recipe("processInstanceKey}/deletion")(lambda site, _: Sample([start(site, "instant")], {}))
+simple(r"/data-subjects/\w+", body={"values": ["nobody@example.com"]})
+DUTY = {"kind": "PROCESS", "name": "event", "reason": "a"}
+simple("POST /thalweg/v1/duties", body=DUTY)
+recipe(r"/duties/\{dutyKey}")(lambda site, _: Sample([site.post(f"{OWN}/duties", **DUTY)["dutyKey"]]))
 simple("POST /thalweg/v1/retentions", body={"processDefinitionId": "instant", "retentionMilliseconds": None})
 
 

@@ -16,6 +16,7 @@ REMOVED_ALIKE = """
     element_instance timer signal_subscription condition_subscription loop loop_items loop_instance compensation
     held_input condition_scope variable_changes user_task_change event_part service_binding undo_value node_override region
     region_variable variable_lock authorization_decision failed_expression task_result task_note message_subscription
+    data_subject
 """
 OTHER_TABLES = {
     **dict.fromkeys(["continuation", "message_lookup", "postponed_input", "runtime_instruction"], "end with the work"),

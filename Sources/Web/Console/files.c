@@ -419,6 +419,9 @@ static const void *const files[] = {
     "assets/menu/drills.mjs", (const unsigned char[]){
 #embed "../../Features/Drills/Console/assets/menu/drills.mjs"
     , 0},
+    "assets/menu/erasure.mjs", (const unsigned char[]){
+#embed "../../Features/Erasure/Console/assets/menu/erasure.mjs"
+    , 0},
     "assets/menu/fleet.mjs", (const unsigned char[]){
 #embed "../../Features/Fleet/Console/assets/menu/fleet.mjs"
     , 0},
@@ -586,6 +589,12 @@ static const void *const files[] = {
     , 0},
     "assets/pages/editor.mjs", (const unsigned char[]){
 #embed "../../Features/Authoring/Console/assets/pages/editor.mjs"
+    , 0},
+    "assets/pages/erasure-lists.mjs", (const unsigned char[]){
+#embed "../../Features/Erasure/Console/assets/pages/erasure-lists.mjs"
+    , 0},
+    "assets/pages/erasure.mjs", (const unsigned char[]){
+#embed "../../Features/Erasure/Console/assets/pages/erasure.mjs"
     , 0},
     "assets/pages/failed-expressions.mjs", (const unsigned char[]){
 #embed "../../Features/Processes/Console/assets/pages/failed-expressions.mjs"
@@ -949,6 +958,9 @@ static const void *const files[] = {
     , 0},
     "assets/texts/elements.mjs", (const unsigned char[]){
 #embed "../../Features/Processes/Console/assets/texts/elements.mjs"
+    , 0},
+    "assets/texts/erasure.mjs", (const unsigned char[]){
+#embed "../../Features/Erasure/Console/assets/texts/erasure.mjs"
     , 0},
     "assets/texts/file-editors.mjs", (const unsigned char[]){
 #embed "../../Features/Authoring/Console/assets/texts/file-editors.mjs"

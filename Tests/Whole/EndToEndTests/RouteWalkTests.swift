@@ -26,7 +26,7 @@ import Testing
         "POST /thalweg/v1/events/read",
     ]
     /// Keys of things that belong to no tenant.
-    private static let clusterKeys = ["authorizationKey", "drillKey", "erasureKey", "invitationKey"]
+    private static let clusterKeys = ["authorizationKey", "drillKey", "dutyKey", "erasureKey", "invitationKey"]
     private static let takingModels = ["/v2/deployments", "/thalweg/v1/deployments/check", "/thalweg/v1/rehearsals"]
     /// Bodies that get past the check of their syntax, by the end of the path.
     private static let bodies = [
@@ -68,7 +68,7 @@ import Testing
         ]
         (keys["collection"], keys["documentId"]) = ("documents", "host")
         keys["typeName"] = "host"
-        (keys["invitationKey"], keys["erasureKey"]) = ("1", "1")
+        (keys["invitationKey"], keys["erasureKey"], keys["dutyKey"]) = ("1", "1", "1")
         let drill = #"{"scenario":"host","runId":"host"}"#
         keys["drillKey"] = try await root.call("POST", "/thalweg/v1/drills", drill).text("drillKey")
         try await root.call("PUT", "/thalweg/v1/objects/documents/host?tenantId=\(keys["tenantId"] ?? "")", "1")

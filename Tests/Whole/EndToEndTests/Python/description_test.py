@@ -460,6 +460,12 @@ def walk():
     step("GET /thalweg/v1/erasures")
     step("POST /thalweg/v1/retentions", {"processDefinitionId": "a", "retentionMilliseconds": None})
     step("GET /thalweg/v1/retentions")
+    for action in ["plan", "export", "erasure"]:
+        step(f"POST /thalweg/v1/data-subjects/{action}", {"values": ["nobody@example.com"]})
+    duty = {"kind": "PROCESS", "name": step("POST /v2/process-definitions/search", {})["items"][0]["processDefinitionId"]}
+    KNOWN["dutyKey"] = step("POST /thalweg/v1/duties", duty | {"reason": "a"})["dutyKey"]
+    step("POST /thalweg/v1/duties/search", {})
+    step("DELETE /thalweg/v1/duties/{dutyKey}")
     assert step("GET /thalweg/v1/lake")["tables"]
     assert b'"isComplete":true' in send(OPERATIONS["GET /thalweg/v1/lake/event-log"].Case()).content
     assert step("POST /thalweg/v1/validation", {"name": "a.bundle.yaml", "content": "steps: 1"})["findings"]

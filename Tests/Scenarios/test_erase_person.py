@@ -1,0 +1,160 @@
+"""`thalweg erase` finds a person, says what it keeps, and stores the value nowhere."""
+
+import json
+import re
+import secrets
+import unittest
+
+from ceremonies import Ceremonies, flows, process, task
+from harness import PROJECT, wait_for
+from markers import stored
+
+OWN = "/thalweg/v1"
+GUIDE = re.search(r"```yaml\n(name: order.*?)```", (PROJECT / "docs/guides/privacy.md").read_text(), re.DOTALL)[1]
+CALL = '<callActivity id="call"><extensionElements><zeebe:calledElement processId="plain"/></extensionElements></callActivity>'
+MODELS = {
+    "order.bundle.yaml": GUIDE,
+    "plain.bpmn": process("plain", flows("start", "end")),
+    "invoice.bpmn": process("invoice", flows("start", "end")),
+    "waiting.bpmn": process("waiting", task("work") + flows("start", "work", "end")),
+    "caller.bpmn": process("caller", CALL + flows("start", "call", "end"), '<thalweg:subject value="=who"/>'),
+}
+
+
+def address():
+    return f"{secrets.token_hex(6)}@example.com"
+
+
+class Erasing(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        cls.site = Ceremonies(cls.addClassCleanup, nodes=1)
+        cls.api = cls.site.api
+        cls.api.deploy(MODELS)
+
+    def start(self, name, **variables):
+        return self.site.begin(name, **variables)
+
+    def finish(self, key, **variables):
+        (job,) = self.api.search("/v2/jobs", processInstanceKey=key)
+        self.api.call("POST", f"/v2/jobs/{job['jobKey']}/completion", {"variables": variables})
+        return key
+
+    def erase(self, value, *options):
+        return json.loads(self.site.cli("erase", "--value", value, "--json", *options).stdout)
+
+    def plan(self, value, *options):
+        """Each key that is found, with the reason to keep it or None."""
+        plan = self.erase(value, *options)
+        return {item["key"]: item.get("reason") for item in plan["erase"] + plan["keep"]}
+
+    def exists(self, key):
+        return self.api.send("GET", f"/v2/process-instances/{key}")[0] == 200
+
+    def test_whole_values_are_found_and_doubts_are_kept(self):
+        ann = address()
+        others = [{"email": address()} for _ in range(30)]
+        expected = {
+            self.start("plain", deep={"to": [ann.upper()]}): None,
+            self.start("plain", note=f"Please write to <{ann}>."): None,
+            self.finish(self.start("waiting", email=ann), email=address()): None,
+            self.start("waiting", email=ann): "RUNNING",
+            (run := self.start("plain", rows=[*others, {"email": ann, "city": "Ulm"}])): "SHARED",
+            self.start("plain", file="\n".join([ann, *(address() for _ in range(150))])): "SHARED",
+        }
+        strangers = [self.start("plain", email=near) for near in (f"jo{ann}", f"jo.{ann}", f"{ann}.au")]
+        self.assertEqual(self.plan(ann), expected)
+        self.assertIn("is still running", self.site.cli("erase", "--value", "-", input=ann).stdout)
+
+        copy = self.site.cli("erase", "--value", ann, "--export").stdout
+        self.assertEqual({item["key"] for item in json.loads(copy)["items"]}, set(expected))
+        self.assertEqual(set(re.findall(r"\w+@example.com", copy.replace(ann, ""))) & {o["email"] for o in others}, set())
+        self.assertIn("Ulm", copy)
+        self.assertIn("earlierValues", copy)
+
+        spared = next(iter(expected))
+        self.erase(ann, "--yes", "--include", run, "--except", spared)
+        gone = {key for key in [*expected, *strangers] if not self.exists(key)}
+        self.assertEqual(gone, {run, *(key for key, reason in expected.items() if not reason)} - {spared})
+
+        amount = self.start("plain", amount=9317)
+        self.assertEqual(self.plan("9317"), {amount: "UNCERTAIN"})
+
+    def test_a_subject_is_found_without_reading_instances(self):
+        ann, new = address(), address()
+        before = self.erase(ann)["scannedInstances"]
+        moved = self.finish(self.start("order", customer={"email": ann, "id": 884422}), customer={"email": new, "id": 884422})
+        caller = self.start("caller", who=ann)
+        gift = self.start("caller", who=address(), recipient=ann)
+        self.assertEqual(self.erase(ann)["scannedInstances"], before)
+        self.assertEqual(self.plan(ann), {moved: None, caller: None})
+        self.assertEqual((self.plan(new), self.plan("884422")), ({moved: None}, {moved: None}))
+        self.assertIn(gift, self.plan(ann, "--scan"))
+        self.assertIn(new, json.dumps(self.erase(ann, "--export")))
+        nameless = self.start("caller", other=ann)
+        self.assertIn(nameless, self.plan(ann))
+        (called,) = self.api.search("/v2/process-instances", parentProcessInstanceKey=caller)
+        self.erase(ann, "--yes")
+        self.assertEqual([self.exists(key) for key in (moved, called["processInstanceKey"], gift)], [False, False, True])
+        self.assertEqual(self.plan(new), {})
+
+    def test_objects_and_duties(self):
+        ann = address()
+        case, invoice = self.start("plain", email=ann, prices="shop/prices"), self.start("invoice", email=ann)
+
+        def put(name, value, writer=""):
+            return self.api.call("PUT", f"{OWN}/objects/{name}" + (writer and f"?processInstanceKey={writer}"), value)["objectKey"]
+
+        put("shop/prices", {"tea": 3})
+        put("shop/counter", 1)
+        objects = {put("shop/letter", 1, case): None, put("shop/counter", 2, case): "UNCERTAIN", put("shop/card", {"email": ann}): None}
+        objects |= {put("shop/bill", 1, invoice): "HELD", (book := put("books/2027", {"to": ann})): "HELD"}
+        self.site.cli("keep", "--collection", "books", "--reason", "Trade law")
+        duty = self.site.json("keep", "--process", "invoice", "--for", "30d", "--reason", "Tax law")["dutyKey"]
+        self.assertIn("invoice (<default>) for 30d: Tax law", self.site.cli("keep").stdout)
+        self.assertEqual(self.plan(ann, "--include", invoice), {case: None, invoice: "HELD"} | objects)
+        for body in ({"processInstanceKeys": [invoice]}, {"otherKeys": [book]}):
+            self.assertEqual(self.api.send("POST", f"{OWN}/erasures", body)[0], 409)
+
+        self.assertIn("Tax law", self.site.cli("erase", "--value", ann, "--export", "ann.json", "--yes").stdout)
+        self.assertIn("letter", (self.site.root / "ann.json").read_text())
+        left = {name for name in ("prices", "counter", "letter", "card", "bill") if self.api.send("GET", f"{OWN}/objects/shop/{name}")[0] == 200}
+        self.assertEqual(left, {"prices", "counter", "bill"})
+
+        free = self.start("invoice")
+        self.site.cli("keep", "--instance", invoice, "--reason", "Dispute")
+        self.site.cli("keep", "--lift", duty)
+        self.api.call("POST", f"{OWN}/retentions", {"processDefinitionId": "invoice", "retentionMilliseconds": 1000})
+        wait_for("the retention", lambda: not self.exists(free))
+        self.assertTrue(self.exists(invoice))
+
+    def test_it_needs_its_permission_and_the_value_is_stored_nowhere(self):
+        ann, unknown, control = address(), address(), address()
+        key, officer = self.start("plain", email=ann), self.site.user("olga")
+        self.start("plain", email=control)
+        body, path = {"values": [ann, unknown], "reference": "DSR-7"}, f"{OWN}/data-subjects"
+        self.assertEqual([officer.send("POST", f"{path}/{action}", body)[0] for action in ("plan", "export", "erasure")], [403] * 3)
+        grant = {"ownerType": "USER", "ownerId": "olga", "resourceType": "SYSTEM", "resourceId": "*", "permissionTypes": ["ERASE"]}
+        self.api.call("POST", "/v2/authorizations", grant)
+        wait_for("the grant", lambda: officer.send("POST", f"{path}/plan", body)[0] == 200)
+        for change, status in [({"reveal": True}, 403), ({"tenantId": "north"}, 403), ({"reference": f"for {unknown}"}, 400), ({"values": ["*"]}, 400), ({"except": ["1"]}, 400)]:
+            self.assertEqual(officer.send("POST", f"{path}/export", body | change)[0], status, change)
+        (report,) = officer.call("POST", f"{path}/erasure", body)["erasures"]
+        self.assertEqual((report["processInstanceKeys"], report["actor"]), ([key], "olga"))
+        wait_for("the entry", lambda: "erased a person (DSR-7)" in json.dumps(self.api.search("/v2/audit-logs", actorId="olga")))
+        self.site.cli("erasures", report["erasureKey"], "--wait")
+        files = stored(self.site.root)
+        places = {value: [name for name, content in files.items() if value.encode() in content] for value in (ann, unknown, control)}
+        self.assertEqual((places[ann], places[unknown]), ([], []))
+        self.assertTrue(places[control])
+
+    def test_a_subject_that_cannot_work_is_refused(self):
+        for subject, text in [("customer.email", "the same in every run"), ("=custmer.email", "customer")]:
+            (self.site.root / "typo.bundle.yaml").write_text(re.sub("subject: .*", f"subject: {subject}", GUIDE))
+            result = self.site.cli("deploy", "typo.bundle.yaml", check=False)
+            self.assertNotEqual(result.returncode, 0)
+            self.assertIn(text, result.stdout + result.stderr)
+
+
+if __name__ == "__main__":
+    unittest.main()
