@@ -14,6 +14,7 @@ GUIDE = re.search(r"```yaml\n(name: order.*?)```", (PROJECT / "docs/guides/priva
 CALL = '<callActivity id="call"><extensionElements><zeebe:calledElement processId="plain"/></extensionElements></callActivity>'
 MODELS = {
     "order.bundle.yaml": GUIDE,
+    "loop.bundle.yaml": "{name: loop, inputs: {count: number, email: string}, steps: [{id: all, each: '=for i in 1..count return i', steps: [{id: one, set: '=if item = 1 then email else string(item)'}]}]}",
     "plain.bpmn": process("plain", flows("start", "end")),
     "invoice.bpmn": process("invoice", flows("start", "end")),
     "waiting.bpmn": process("waiting", task("work") + flows("start", "work", "end")),
@@ -77,6 +78,9 @@ class Erasing(unittest.TestCase):
         gone = {key for key in [*expected, *strangers] if not self.exists(key)}
         self.assertEqual(gone, {run, *(key for key, reason in expected.items() if not reason)} - {spared})
 
+        bea = address()
+        loops = {self.start("loop", count=count, email=bea): reason for count, reason in [(3, None), (30, "SHARED")]}
+        wait_for("the loops", lambda: self.plan(bea) == loops)
         amount = self.start("plain", amount=9317)
         self.assertEqual(self.plan("9317"), {amount: "UNCERTAIN"})
 
@@ -141,7 +145,7 @@ class Erasing(unittest.TestCase):
             self.assertEqual(officer.send("POST", f"{path}/export", body | change)[0], status, change)
         (report,) = officer.call("POST", f"{path}/erasure", body)["erasures"]
         self.assertEqual((report["processInstanceKeys"], report["actor"]), ([key], "olga"))
-        wait_for("the entry", lambda: "erased a person (DSR-7)" in json.dumps(self.api.search("/v2/audit-logs", actorId="olga")))
+        wait_for("the entry", lambda: "looked for a person (DSR-7)" in json.dumps(self.api.search("/v2/audit-logs", actorId="olga")))
         self.site.cli("erasures", report["erasureKey"], "--wait")
         files = stored(self.site.root)
         places = {value: [name for name, content in files.items() if value.encode() in content] for value in (ann, unknown, control)}

@@ -39,7 +39,10 @@ extension PersonSearch {
         for field in fields {
             let (text, type) = (row.text(field, of: view), view.fields[view.position(field)].type)
             let isJSON = type == .json || type == .serializedJSON || field == "result"
-            if let hit = isJSON ? matcher.hit(json: text) : matcher.hit(text: text) { finding.add(hit, at: field) }
+            guard var hit = isJSON ? matcher.hit(json: text) : matcher.hit(text: text) else { continue }
+            // These lists are about one case.
+            if field == "evaluatedInputs" || field == "tags" { hit.others = 0 }
+            finding.add(hit, at: field)
         }
         return finding.places.isEmpty ? nil : finding
     }
@@ -52,19 +55,7 @@ extension PersonSearch {
             guard let own = finding(in: member.row, of: .processInstance, ["businessId", "tags"]) else { continue }
             for place in own.places { findings[member.key, default: Finding()].add(own.hit, at: place) }
         }
-        var (hits, misses) = ([(Namesakes, PersonMatcher.Hit)](), [Namesakes: Int]())
-        try await node.queries.rows(of: .variable, in: keys) { row in
-            let place = Namesakes(
-                instance: row.key("processInstanceKey", of: .variable),
-                name: row.text("name", of: .variable)
-            )
-            if let hit = matcher.hit(json: row.wholeValue) {
-                hits.append((place, hit))
-            } else {
-                misses[place, default: 0] += 1
-            }
-        }
-        for (place, hit) in hits { note(hit, at: place, as: "variable", others: misses[place] ?? 0) }
+        try await scanVariables(of: keys)
         for (view, fields) in Self.sources {
             try await node.queries.rows(of: view, in: keys) { row in
                 guard var hit = finding(in: row, of: view, fields)?.hit else { return }
@@ -74,6 +65,27 @@ extension PersonSearch {
             }
         }
         return periods(of: trees)
+    }
+
+    private func scanVariables(of instances: [Key]) async throws {
+        let view = View.variable
+        var (hits, misses) = ([(place: Namesakes, scope: Key, hit: PersonMatcher.Hit)](), [Namesakes: [Key]]())
+        try await node.queries.rows(of: view, in: instances) { row in
+            let place = Namesakes(instance: row.key("processInstanceKey", of: view), name: row.text("name", of: view))
+            let scope = row.key("scopeKey", of: view)
+            guard let hit = matcher.hit(json: row.wholeValue) else { return misses[place, default: []].append(scope) }
+            hits.append((place, scope, hit))
+        }
+        // Different steps may use one name. Only the turns of one step are a loop.
+        var elements: [Key: String] = [:]
+        let doubtful = Set(hits.filter { misses[$0.place] != nil }.map(\.place.instance)).sorted()
+        try await node.queries.rows(of: .elementInstance, in: doubtful) {
+            elements[$0.key("elementInstanceKey", of: .elementInstance)] = $0.text("elementId", of: .elementInstance)
+        }
+        for (place, scope, hit) in hits {
+            let element = elements[scope]
+            note(hit, at: place, as: "variable", others: misses[place]?.count { elements[$0] == element } ?? 0)
+        }
     }
 
     private func note(_ hit: PersonMatcher.Hit, at place: Namesakes, as noun: String, others: Int) {

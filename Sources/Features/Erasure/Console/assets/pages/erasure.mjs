@@ -141,7 +141,11 @@ export default {
             duties: reader.search('/thalweg/v1/duties/search', { page: { limit: 1_000 } }),
         }),
     view: (/** @type {any} */ console) => [
-        heading({ title: t('page.erasure'), below: t('erasure.hint'), actions: formButton(console, findForm(console)) }),
+        heading({
+            title: t('page.erasure'),
+            below: t('erasure.hint'),
+            actions: formButton(console, findForm(console)),
+        }),
         console.local.plan && planCards(console),
         erasureCard(console, console.data.erasures.items),
         dutyCard(console, console.data.duties.items),
