@@ -102,20 +102,28 @@ final class PersonSearch {
         return undecided
     }
 
-    /// Counts the instances by definition, which the indexes of the history do without reading them.
     private func definitionsToScan() async throws -> [ViewValue] {
-        let view = View.processInstance
-        let fields = ["processDefinitionKey", "processDefinitionId", "tenantId"].map(view.position)
-        let tally = TallyRequest(SearchRequest(view: view), fields: fields)
+        // The history's indexes count elements by definition, also by deleted and private ones, without reading them.
+        let names = ["processDefinitionKey", "processDefinitionId", "tenantId"]
+        let tally = TallyRequest(
+            SearchRequest(view: .elementInstance),
+            fields: names.map(View.elementInstance.position)
+        )
+        let used = try await node.queries.tally(tally, consistency: .linearizable).rows.map { Array($0.values[2...]) }
+        // An instance may have entered no element yet.
+        var deployed: [[ViewValue]] = []
+        try await node.queries.pages(of: .processDefinition, .all([])) { rows in
+            for row in rows { deployed.append(names.map { row.values[View.processDefinition.position($0)] }) }
+        }
         var keys: [ViewValue] = []
-        for row in try await node.queries.tally(tally, consistency: .linearizable).rows {
-            guard case .integer(let key) = row.values[2], case .text(let id) = row.values[3],
-                case .text(let tenantID) = row.values[4], isOwn(tenantID)
+        for values in Set(used + deployed) {
+            guard case .integer(let key) = values[0], case .text(let id) = values[1],
+                case .text(let tenantID) = values[2], isOwn(tenantID)
             else { continue }
             if !request.scansAll, let subject = try await subject(of: Key(key), processID: id) {
-                declared.insert("\(id) (=\(subject))")
+                if subject != "[]" { declared.insert("\(id) (=\(subject))") }
             } else {
-                keys.append(row.values[2])
+                keys.append(values[0])
             }
         }
         return keys
