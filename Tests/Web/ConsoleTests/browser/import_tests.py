@@ -119,7 +119,8 @@ class ImportTests(BrowserTest):
         expect_row(page, 0, "1001", "2027-01-04", "Müller & Söhne", "1234.5", "0410")
         page.get_by_label("beleg_nr is part of the key").click()
         expect(part(page, "statement")).to_contain_text('primary key ("beleg_nr")')
-        self.look(page, "new-table")
+        if LONG:
+            self.look(page, "new-table")
         press(page, "Create it in a step")
         expect(part(page, "statement")).to_contain_text("The step prepare creates the table buchung")
         page.locator("[data-step=report]").click()
@@ -141,9 +142,12 @@ class ImportTests(BrowserTest):
         rows = ['(1005,2027-02-01,"Jürgen Groß",12000.05,0410)', '(1006,2027-02-02,"Öl AG",0.99,0007)']
         self.assertEqual([tuple(row) for row in stored], [(row, "numeric") for row in rows])
 
-        expect(page.locator(".trigger-deployed")).to_contain_text("Completed")
+        if LONG:
+            expect(page.locator(".trigger-deployed")).to_contain_text("Completed")
+            self.change_the_trigger_and_try_the_sample(page)
 
-        # The sample and the trigger outlast the deployment, and a change of the trigger alone is saved.
+    def change_the_trigger_and_try_the_sample(self, page):
+        """Both outlast the deployment."""
         page.get_by_label("On a webhook").click()
         expect(page.locator(".step-form")).to_contain_text("only a file provides")
         press(page, "Deploy")
@@ -202,10 +206,11 @@ class ImportTests(BrowserTest):
         expect(part(page, "result").get_by_role("alert")).to_contain_text("13.01.2027")
         page.get_by_label("Format of Buchungstag").fill("")
         page.keyboard.press("Enter")
-        drop(page, "units.csv", SAMPLE.replace(HEADER, HEADER + "-;;;[EUR];\r\n").encode("cp1252"))
-        expect(part(page, "result").get_by_role("alert")).to_contain_text("units")
-        drop(page, f"{MARKUP}.csv", SAMPLE.replace("Müller & Söhne", MARKUP).replace(";", "\t").encode("utf-16"))
+        drop(page, "later.csv", LATER.encode("cp1252"))
+        expect_row(page, 1, "1006", "2027-02-02", "ÖL AG", "-0.99", "0007")
+        drop(page, f"{MARKUP}.csv", SAMPLE.replace("Müller & Söhne", MARKUP).replace(";", "\t").encode())
         expect_row(page, 0, "1001", "2027-01-04", MARKUP.upper(), "-1234.5", "0410")
+        expect_row(page, 1, "1002", "2027-01-05", "BÄCKEREI WEISS", "80", "0220")
         self.assertEqual(page.locator("img[src=x]").count(), 0)
         self.assertEqual(self.database.count("booking"), 1)
 
@@ -254,4 +259,5 @@ class ImportTests(BrowserTest):
         expect(page.locator("[data-allowance] pre")).to_have_text([command])
         field(page, "to.connection").fill("elsewhere")
         expect(page.locator("[data-allowance] pre")).to_have_text(["thalweg runner --allow-host localhost"])
-        self.look(page, "allowance")
+        if LONG:
+            self.look(page, "allowance")

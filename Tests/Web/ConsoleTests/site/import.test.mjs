@@ -42,6 +42,7 @@ test('a formula that would spill into its neighbours is not whole', () => {
 test('a column of the file is found whatever its name, and whichever entries precede it', () => {
     const references = ['Größe', 'Beleg-Nr.', 'in', 'row', 'a`b'].map(name => referenceTo(name));
     assert.deepEqual(references, ['Größe', '`Beleg-Nr.`', '`in`', 'row.row', 'get value(row, "a`b")']);
+    assert.equal(referenceTo('${{ a }}'), 'get value(row, "$\\u007b{ a }}")');
     assert.equal(mapText(Object.entries({ a: 'b', b: 'a' }), texts('a', 'b')), '{\n  a: b,\n  b: row.a\n}');
 });
 

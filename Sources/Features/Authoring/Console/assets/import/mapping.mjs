@@ -240,7 +240,9 @@ function resultView({ value, problem, isStale }, order) {
           : ['bad', t('import.would-fail')];
     const isNumber = (/** @type {string} */ name) => columns.find(column => column.name === name).types.number > 0;
     // The bundle of the trial has other lines than the author's.
-    const text = problem ? problem.replace(/preview\.bundle\.yaml(:\d+)*:? ?/g, '') : !isGood && reason;
+    const text = problem
+        ? problem.replace(/^'preview\.bundle\.yaml' .*\n/, '').replace(/preview\.bundle\.yaml[:\d]* ?/g, '')
+        : !isGood && reason;
     return h(
         'div',
         { class: 'import-part', key: 'result', 'data-part': 'result', 'aria-busy': String(isStale) },

@@ -51,9 +51,12 @@ export function entriesOfMap(text) {
 /** @type {(formula: string) => boolean} whether it leaves the entries around it as they are */
 export const isWhole = formula => formula.trim() !== '' && entriesOfMap(`{a: ${formula}}`)?.length === 1;
 
+/** @type {(name: string) => string} A bundle would fill in a `${{ }}`, even within a string. */
+const feelText = name => JSON.stringify(name).replaceAll('${', '$\\u007b');
+
 /** @type {(name: string, taken?: string[]) => string} `taken` are names that mean something else there */
 export function referenceTo(name, taken = []) {
-    if (name.includes('`') || name === '') return `get value(row, ${JSON.stringify(name)})`;
+    if (/`|\$\{|^$/.test(name)) return `get value(row, ${feelText(name)})`;
     return name === 'row' || taken.includes(name) ? `row.${feelName(name)}` : feelName(name);
 }
 
@@ -66,7 +69,7 @@ export function mapText(entries, sources) {
     const lines = entries.map(([name, formula], index) => {
         const source = sourceOf(formula, sources);
         const taken = entries.slice(0, index).map(([earlier]) => earlier);
-        const key = feelName(name) === name ? name : JSON.stringify(name);
+        const key = feelName(name) === name ? name : feelText(name);
         return `  ${key}: ${source ? referenceTo(source.name, taken) : formula}`;
     });
     return lines.length === 0 ? '{}' : `{\n${lines.join(',\n')}\n}`;
@@ -98,7 +101,8 @@ export function newColumns(sources) {
             .replace(/^(?=\d)|^$/, 'column_')
             .replace(/_$/, '');
         while (new TextEncoder().encode(base).length > 58) base = [...base].slice(0, -1).join('');
-        let name = base;
+        // An entry named `row` would hide the row from later ones.
+        let name = base === 'row' ? 'row_1' : base;
         for (let number = 2; entries.some(([other]) => other === name); number += 1) name = `${base}_${number}`;
         entries.push([name, referenceTo(source.name)]);
     }

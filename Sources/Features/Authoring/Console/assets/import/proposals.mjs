@@ -28,12 +28,13 @@ export function fieldName(step, column) {
     return names.includes(column) ? column : (names.find(isAlike) ?? column);
 }
 
+/** @type {(step: Step, column: string) => string} Lists and objects get no proposal, and pass as they are. */
+export const typeOf = (step, column) =>
+    step.get(['schema', fieldName(step, column), 'type']) ??
+    (inside(factsOf(step).schema, [column]) ? 'string' : 'any');
+
 /** @type {(step: Step) => import('./matching.mjs').Source[]} */
-export const sourcesOf = step =>
-    factsOf(step).columns.map(name => ({
-        name,
-        type: step.get(['schema', fieldName(step, name), 'type']) ?? 'string',
-    }));
+export const sourcesOf = step => factsOf(step).columns.map(name => ({ name, type: typeOf(step, name) }));
 
 /** @type {(found: import('./inspections.mjs').Facts, table?: any) => Proposal} */
 function proposalFor(found, table) {

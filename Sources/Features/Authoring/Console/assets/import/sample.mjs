@@ -10,7 +10,7 @@ import { inside } from '../yaml/edit.mjs';
 import { isObject } from '../yaml/write.mjs';
 import { problemNote } from './allowances.mjs';
 import { fileOf, sampleCollection, sampleMegabytes, sampleOf, storeSample } from './inspections.mjs';
-import { expectSample, fieldName, propose } from './proposals.mjs';
+import { expectSample, fieldName, propose, typeOf } from './proposals.mjs';
 
 /**
  * @typedef {import('../steps/form.mjs').Step} Step
@@ -119,7 +119,7 @@ function fieldControls(step, found, name, index) {
     const path = ['schema', fieldName(step, name)];
     /** @type {Record<string, any>} */
     const own = isObject(step.get(path)) ? step.get(path) : {};
-    const { type = 'string', decimal, format, ...rest } = own;
+    const { type = typeOf(step, name), decimal, format, ...rest } = own;
     const proposed = inside(found.schema, [name]) ?? {};
     /** @param {{target: HTMLSelectElement}} event */
     const retype = ({ target: { value } }) => {
