@@ -143,14 +143,8 @@ package enum Restore {
         let lost = LostPeriod(after: restored, effects)
         progress("saving")
         let trial = isTrial ? optionRoles : nil
-        let notes = try BackupNotes(beside: backup, in: repository)
-        try restored.announce(
-            lostFrom: restored.time,
-            knownUntil: lost.knownUntil,
-            trial: trial,
-            notes: notes,
-            in: data
-        )
+        let (time, notes) = (restored.time, try BackupNotes(beside: backup, in: repository))
+        try restored.announce(lostFrom: time, knownUntil: lost.knownUntil, trial: trial, notes: notes, in: data)
         report.set("hold", .string(try hold.save(in: data)))
         if !isTrial { try OriginalCluster.note(nodesOf: backup, in: data) }
         try target.finish(restored.groups, as: founder, noting: &report)
