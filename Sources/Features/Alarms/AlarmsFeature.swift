@@ -4,7 +4,7 @@ import FeatureKit
 package import HTTPAPI
 package import StateMachine
 
-/// Failure detection, alarms and their notifications.
+/// Failure detection, alarms and their notifications (`docs/guides/monitoring.md`).
 package struct AlarmsFeature: Feature {
     package init() {}
 

@@ -4,7 +4,7 @@ package import HTTPAPI
 package import Node
 
 /// What a feature adds to the product. Every part is optional, and is computed only when needed: a server builds no
-/// subcommands, and the client no routes. `NodeFeature` has the module and the node service.
+/// subcommands, and the client no routes. `NodeFeature` has the module, the node service and what restores need.
 package protocol Feature: NodeFeature {
     /// Top-level commands of `thalweg`.
     var commands: Subcommands { get }

@@ -1,7 +1,7 @@
 import FeatureKit
 package import HTTPAPI
 
-/// Other clusters that administrators reach through this one.
+/// Other clusters that administrators reach through this one (`docs/guides/console.md`).
 package struct FleetFeature: Feature {
     package init() {}
 

@@ -3,7 +3,7 @@ import FeatureKit
 package import HTTPAPI
 import Shares
 
-/// WebDAV classes 1 and 2 (RFC 4918) over the object store (`docs/guides/objects.md`).
+/// WebDAV classes 1 and 2 (RFC 4918) on top of the object store (`docs/guides/objects.md`).
 package struct WebDAVFeature: Feature {
     private typealias Handler = @Sendable (DAVRequest) async throws -> Response
 
