@@ -7,7 +7,7 @@ import unittest
 from contextlib import suppress
 from pathlib import Path
 
-from database_jobs import Job, deploy_models
+from database_jobs import MODEL, Job, deploy_models
 from file_servers import PASSWORD, OpenSSH, SSHServer, children
 from harness import long, program, start_thalweg, temporary_folder, wait_for
 
@@ -26,6 +26,8 @@ class SSHJobs(unittest.TestCase):
     def setUpClass(cls):
         cls.thalweg = start_thalweg(cls.addClassCleanup)
         deploy_models(cls.thalweg)
+        usual = MODEL.format(name="usual", timeout="PT1H", more="").replace(' retries="=retries"', "")
+        cls.thalweg.api.deploy({"usual.bpmn": usual})
         cls.server = cls.start_server("server", SSHServer)
 
     @classmethod
@@ -53,11 +55,11 @@ class SSHJobs(unittest.TestCase):
     def await_end(self, pids):
         wait_for("the end of the command", lambda: not any(map(is_running, pids)))
 
-    def cut_connections(self):
+    def cut_connections(self, how=signal.SIGKILL):
         """Each login has a monitor, whose child holds the connection."""
         for session in [pid for monitor in children(self.server.process.pid) for pid in children(monitor)]:
             with suppress(ProcessLookupError):
-                os.kill(session, signal.SIGKILL)
+                os.kill(session, how)
 
     def test_values_stay_text(self):
         expected = "".join(f"[{word}]" for word in ODD)
@@ -99,11 +101,21 @@ class SSHJobs(unittest.TestCase):
         self.await_end(pids)
 
     def test_a_lost_connection_is_an_unknown_outcome(self):
-        job, folder, pids = self.start_stubborn()
+        job, folder, pids = self.start_stubborn(model="usual")
         self.cut_connections()
         self.assertRegex(job.failure(), "^OUTCOME_UNKNOWN")
         self.await_end(pids)
         self.assertEqual((folder / "runs").read_text(), "run\n")
+
+    def test_a_timeout_is_an_unknown_outcome_unless_the_server_confirms_the_end(self):
+        job = self.start(script="touch silent; sleep 600", model="hasty")
+        self.addCleanup(self.cut_connections)
+        wait_for("the command", lambda: (self.server.home / "silent").exists() or job.has_ended())
+        self.cut_connections(signal.SIGSTOP)
+        failure = job.failure()
+        # On a busy machine, the time may be up before the command starts.
+        self.assertRegex(failure, "^OUTCOME_UNKNOWN" if (self.server.home / "silent").exists() else "^TIMEOUT")
+        self.assertRegex(self.start(command=["sleep", "600"], model="hasty").failure(), "^TIMEOUT")
 
     def test_a_step_that_allows_it_is_repeated_after_a_lost_connection(self):
         job = self.start(script="if [ $THALWEG_ATTEMPT = 1 ]; then touch first; sleep 600; fi; echo again", retries=2)

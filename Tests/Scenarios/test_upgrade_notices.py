@@ -50,6 +50,7 @@ EXPECTED = [
     ("connection-utc", "local", []),
     ("connection-utc", "remote", []),
     ("connector-tls", "jdbc", ["find"]),
+    ("job-once", "drawn", ["find"]),
     ("job-strict", "drawn", ["find"]),
     ("move-refused", "nightly", ["line 7"]),
     ("outcome-unknown", "nightly", ["export", "plain"]),

@@ -35,6 +35,8 @@ struct LeasedWork: JobWork {
     private enum Ending: Sendable {
         case outcome(JobOutcome)
         case failure(JobFailure)
+        /// With its beginning on record, the cluster raises an incident unless the step may be repeated.
+        case unknown(reason: String)
     }
 
     private static let standardTimeout = Duration.seconds(3_600)
@@ -83,6 +85,9 @@ struct LeasedWork: JobWork {
             if case .completed = own, Attempt.now >= attempt.leaseEnd {
                 attempt.note("The attempt ended too late for its lease: its result may be refused.")
             }
+        case .unknown(let reason):
+            attempt.note("The attempt was stopped: \(reason).")
+            outcome = .released(after: .zero, reason: reason)
         case .failure(let failure):
             attempt.note(failure.description)
             outcome = .failed(
@@ -137,6 +142,12 @@ struct LeasedWork: JobWork {
             let first = await group.next() ?? nil
             attempt.stop()
             group.cancelAll()
+            // A timeout is no ordinary failure if the work could not be stopped.
+            if case .failure? = first {
+                while let later = await group.next() {
+                    if case .unknown(let reason)? = later { return .unknown(reason: reason) }
+                }
+            }
             return first ?? Self.released("the runner was ended")
         }
         if case .outcome(.released(let wait, _)) = ending { await reporter.end(isPostponed: wait > .zero) }
@@ -180,8 +191,7 @@ struct LeasedWork: JobWork {
         } catch let postponed as JobPostponed {
             return .outcome(.released(after: postponed.delay, reason: postponed.reason))
         } catch let unknown as OutcomeUnknown {
-            // With its beginning on record, the cluster raises an incident unless the step may be repeated.
-            guard !reporter.isOnRecord else { return Self.released(unknown.reason) }
+            guard !reporter.isOnRecord else { return .unknown(reason: unknown.reason) }
             return .failure(JobFailure("CONNECTION", unknown.reason + JobFailure.possibleEffect, isFinal: true))
         } catch {
             // Work that fails for lack of a lease has not failed.

@@ -100,6 +100,12 @@ import Testing
         #expect(try Self.element("t", TestModels.service).job?.retries == .literal("3"))
     }
 
+    @Test(arguments: ["thalweg:ssh", "=&quot;thalweg:ssh@&quot; + site"])
+    func `a job for runners has one attempt unless the model says otherwise`(type: String) throws {
+        let task = TestModels.extended("serviceTask", "id=\"t\"", "<zeebe:taskDefinition type=\"\(type)\"/>")
+        #expect(try Self.element("t", task).job?.retries == .literal("1"))
+    }
+
     @Test func `a user task without its marker is a job with its settings as headers`() throws {
         let task = try Self.element(
             "t",

@@ -32,12 +32,22 @@ extension ModelBuilder {
                 advice: "Set 'type' to the name that workers ask for."
             )
         }
-        guard let retries = self.readRetries(node), let type else { return nil }
+        guard let retries = self.readRetries(node, type: type), let type else { return nil }
         return JobDefinition(type: type, retries: retries, headers: headers)
     }
 
-    private mutating func readRetries(_ node: Int) -> ModelExpression? {
-        guard let text = self.optional("retries", of: node) else { return .literal("3") }
+    /// Workers rely on Camunda's three attempts. A runner's job has one, as in a bundle: only its author may allow
+    /// another after one that may have had its effect.
+    private static func usualRetries(of type: ModelExpression?) -> String {
+        switch type {
+        case .literal(let text)? where text.hasPrefix("thalweg:"): "1"
+        case .feel(let text)? where text.firstRange(of: "\"thalweg:") != nil: "1"
+        default: "3"
+        }
+    }
+
+    private mutating func readRetries(_ node: Int, type: ModelExpression?) -> ModelExpression? {
+        guard let text = self.optional("retries", of: node) else { return .literal(Self.usualRetries(of: type)) }
         let retries = self.expression(text, named: "retries", at: node)
         if case .literal = retries, Int32(text).map({ $0 >= 0 }) != true {
             self.report(

@@ -71,6 +71,8 @@ package final class RemoteCommand {
             throw lost
         } catch {
             stop(take)
+            // A timeout can come before a broken connection is noticed.
+            guard state.has_ended else { throw lost }
             throw error
         }
         guard state.has_ended, !state.is_lost else { throw lost }

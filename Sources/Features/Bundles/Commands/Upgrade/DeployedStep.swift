@@ -56,6 +56,7 @@ struct DeployedStep {
             let inputs = InputMappings(element.inputMappings).evaluated(with: .object(JSONObject()))
             var step = JSONObject()
             step.set(String(kind), inputs.member("with") ?? .object(JSONObject()))
+            if element.job?.retries != .literal("1") { step.set("retry", .bool(true)) }
             return DeployedStep(place: element.id, value: .object(step), isDrawn: true)
         }
     }

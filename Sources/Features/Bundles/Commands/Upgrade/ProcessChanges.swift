@@ -114,6 +114,11 @@ enum ProcessChanges {
                 "Look for warnings in the logs of its latest jobs. Correct their causes, or set the header 'accept'."
         ) { $0.isDrawn },
         StepChange(
+            "job-once",
+            "A model's built-in job without 'retries' has one attempt instead of three.",
+            remedy: "Set 'retries' where repeating the job is safe."
+        ) { $0.isDrawn && !$0.has("retry") },
+        StepChange(
             "job-template",
             "A model's job no longer passes on '${{ }}' as text.",
             remedy: "Write a FEEL expression instead."
