@@ -87,7 +87,9 @@ class Erasing(unittest.TestCase):
     def test_a_subject_is_found_without_reading_instances(self):
         ann, new = address(), address()
         before = self.erase(ann)["scannedInstances"]
-        moved = self.finish(self.start("order", customer={"email": ann, "id": 884422}), customer={"email": new, "id": 884422})
+        moved = self.start("order", customer={"email": ann, "id": 884422})
+        self.api.call("PUT", f"/v2/element-instances/{moved}/variables", {"variables": {"customer": {"email": new, "id": 884422}}})
+        self.finish(moved)
         caller = self.start("caller", who=ann)
         gift = self.start("caller", who=address(), recipient=ann)
         self.assertEqual(self.erase(ann)["scannedInstances"], before)

@@ -47,8 +47,7 @@ struct PersonMatcher: Sendable {
         let found = needles.filter { Self.contains($0.scalars, in: scalars) }
         guard !found.isEmpty else { return nil }
         let lines = scalars.count { $0 == "\n" }
-        guard lines < Self.lineLimit else { return Hit(isCertain: false, others: lines) }
-        return Hit(isCertain: found.contains(where: \.isDistinctive))
+        return Hit(isCertain: found.contains(where: \.isDistinctive), others: lines < Self.lineLimit ? 0 : lines)
     }
 
     func hit(json: String) -> Hit? {
