@@ -252,16 +252,16 @@ class Requests(unittest.TestCase):
     def test_a_rejection_ends_the_run_and_its_requester_sees_why(self):
         ask = {"id": "ask", "approval": {"groups": ["desk"]}}
         tidy = [{"id": "tidy", "set": "=true"}]
-        inner = {"name": "asking", "inputs": {"item": "string"}, "steps": [{"id": "hidden", "set": "ninety"}, ask, {"job": "pay"}]}
-        outer = {"name": "calling", "steps": [{"call": "asking", "with": {"item": "Desk"}}], "finally": tidy}
+        inner = {"name": "asking", "inputs": {"ware": "string"}, "steps": [{"id": "hidden", "set": "ninety"}, ask, {"job": "pay"}]}
+        outer = {"name": "calling", "steps": [{"call": "asking", "with": {"ware": "Desk"}}], "finally": tidy}
         self.api.deploy({f"{one['name']}.bundle.yaml": json.dumps(one) for one in [inner, outer]})
-        for name, values in [("asking", {"item": "Desk"}), ("calling", {})]:
+        for name, values in [("asking", {"ware": "Desk"}), ("calling", {})]:
             key = self.submit(self.emil, name, **values)
             self.reject(key, "ask")
 
             found = self.request(key)
             self.assertEqual((found["state"], found["ending"], found["reason"]), ("TERMINATED", "REJECTED", "Too dear"))
-            self.assertEqual((found["steps"], found["title"]), ([("ask", "REJECTED")], values.get("item")))
+            self.assertEqual((found["steps"], found["title"]), ([("ask", "REJECTED")], values.get("ware")))
             self.assertNotIn("ninety", json.dumps(found))
             self.assertEqual(self.ada.send("GET", f"{OWN}/inbox/requests/{key}")[0], 403)
         self.assertTrue(self.variable(key, "tidy"))
@@ -294,12 +294,14 @@ class Requests(unittest.TestCase):
 
     def test_only_the_requester_withdraws_and_only_while_an_approval_is_open(self):
         steps = [
-            {"id": "book", "set": "=1", "undo": [{"job": "unbook"}]},
+            {"id": "book", "job": "book", "undo": [{"job": "unbook"}]},
             {"id": "ask", "approval": {"groups": ["desk"]}},
             {"job": "deliver"},
         ]
         self.api.deploy({"order.bundle.yaml": json.dumps({"name": "order", "steps": steps, "finally": [{"id": "tidy", "set": "=true"}]})})
         first, second = self.submit(self.emil, "order"), self.submit(self.emil, "order")
+        for key in [first, second]:
+            self.site.complete(key, "book")
         self.complete(self.mona, self.task(second, "ask"))
         chore, task = self.submit(self.emil, "outer"), self.task(first, "ask")
 
