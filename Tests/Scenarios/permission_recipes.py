@@ -393,7 +393,7 @@ def own_request(site, caller):
     return Sample([], {})
 
 
-@recipe(r"/inbox/requests/\{processInstanceKey\}", is_personal=True)
+@recipe(r"/inbox/requests/\{processInstanceKey\}(/withdrawal)?", is_personal=True)
 def followed_request(site, caller):
     status, started = caller.send("POST", "/v2/process-instances", {"processDefinitionKey": latest(site, "asked")})[:2]
     return Sample([started["processInstanceKey"] if status == 200 else start(site, "asked")])
