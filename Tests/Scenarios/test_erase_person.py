@@ -96,7 +96,9 @@ class Erasing(unittest.TestCase):
         self.assertEqual(self.plan(ann), {moved: None, caller: None})
         self.assertEqual((self.plan(new), self.plan("884422")), ({moved: None}, {moved: None}))
         self.assertIn(gift, self.plan(ann, "--scan"))
-        self.assertIn(new, json.dumps(self.erase(ann, "--export")))
+        for more, is_partial in [([], True), (["--value", new, "--value", "884422"], False)]:
+            (item,) = [item for item in self.erase(ann, "--export", *more)["items"] if item["key"] == moved]
+            self.assertEqual((item["isPartial"], new in json.dumps(item)), (is_partial, not is_partial))
         nameless = self.start("caller", other=ann)
         self.assertIn(nameless, self.plan(ann))
         (called,) = self.api.search("/v2/process-instances", parentProcessInstanceKey=caller)

@@ -98,6 +98,9 @@ struct EraseCommand: AsyncParsableCommand {
         } else {
             try session.show(copy) { [String(decoding: copy.serializedPretty(), as: UTF8.self)] }
         }
+        if items.contains(where: \.isPartial) {
+            Console.note("some items may name others too, and have only parts. Give all values of the person for more")
+        }
         let large = items.filter(\.lacksContent).map { TerminalText.sanitized($0.name) }
         guard !large.isEmpty else { return }
         let advice =

@@ -147,7 +147,9 @@ final class PersonSearch {
             let names = Set(rows.map { $0.text("digest", of: .dataSubject) })
             strangers.formUnion(names.subtracting(digests))
             let isOfOthers = !names.isEmpty && names.isDisjoint(with: digests)
-            if isOfOthers || rows.contains(where: { $0.integer("isShared", of: .dataSubject) == 1 }) {
+            // Several names at once are one person if the request has them all.
+            let isJoint = rows.contains { $0.integer("isShared", of: .dataSubject) == 1 }
+            if isOfOthers || isJoint && !names.isSubset(of: digests) {
                 shared.insert(member.key)
             }
         }
