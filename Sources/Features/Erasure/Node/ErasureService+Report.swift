@@ -11,6 +11,7 @@ extension ErasureService {
         "what has left Thalweg: requests, mails and files of jobs, webhooks, traces, and events that were read",
         "copies that others have made of the backups, the lake or a disk",
         "objects, buffered messages and evaluations that the erasure does not list, and events that were published",
+        "the lake's rows of no instance: the correlation keys and ids of messages, names of objects, and evaluations",
         "the ids of runs, the names of those who acted, and the audit log",
     ]
 
