@@ -7,7 +7,7 @@ import unittest
 
 from ceremonies import Ceremonies, flows, process, task
 from harness import PROJECT, wait_for
-from markers import stored
+from markers import rows_of, stored
 
 OWN = "/thalweg/v1"
 GUIDE = re.search(r"```yaml\n(name: order.*?)```", (PROJECT / "docs/guides/privacy.md").read_text(), re.DOTALL)[1]
@@ -105,6 +105,20 @@ class Erasing(unittest.TestCase):
         self.erase(ann, "--yes")
         self.assertEqual([self.exists(key) for key in (moved, called["processInstanceKey"], gift)], [False, False, True])
         self.assertEqual(self.plan(new), {})
+
+    def test_a_subject_is_found_in_the_index_of_the_history(self):
+        self.site.deploy(process("visit", flows("start", "end"), '<thalweg:subject value="=who"/>'))
+        people = [address() for _ in range(130)]
+        # One business id puts them into one group, whose history then has enough for an index.
+        body = {"processDefinitionId": "visit", "businessId": "visits"}
+        keys = [self.api.call("POST", "/v2/process-instances", body | {"variables": {"who": who}})["processInstanceKey"] for who in people]
+
+        def indexed():
+            rows = (row for path in self.site.root.rglob("*.index") for table, row in rows_of(path) if table == "term")
+            return any(str(row["key"]) == keys[0] for row in rows)
+
+        wait_for("the index", indexed)
+        self.assertEqual(self.plan(people[0]), {keys[0]: None})
 
     def test_objects_and_duties(self):
         ann = address()
