@@ -166,6 +166,9 @@ class Stream(unittest.TestCase):
         before, _ = read(self.api, "earliest", types=["thalweg.job.*"])
         self.api.call("POST", f"{path}/deletion", {})
         self.assertEqual([(kind(event), event["subject"]) for event in self.news()], [("instance.deleted", key)])
+        for event in before:
+            if event["partitionkey"] == key:
+                event["data"]["businessId"] = None
         self.assertEqual(read(self.api, "earliest", types=["thalweg.job.*"])[0], before)
 
     def test_variables_and_user_tasks(self):
