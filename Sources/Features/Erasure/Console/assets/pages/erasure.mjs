@@ -138,7 +138,7 @@ export default {
     load: (/** @type {any} */ reader) =>
         allOf({
             erasures: reader.get('/thalweg/v1/erasures'),
-            duties: reader.search('/thalweg/v1/duties/search', { page: { limit: 1_000 } }),
+            duties: reader.search('/thalweg/v1/duties/search', {}, { limit: 10_000 }),
         }),
     view: (/** @type {any} */ console) => [
         heading({
