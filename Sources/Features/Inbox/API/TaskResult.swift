@@ -44,11 +44,35 @@ struct TaskResult {
         // A retry must be the same command, although later steps have changed what the form shows.
         if task.text("state", of: .userTask) != "CREATED", let first = try await Self.rows(of: [task], call).first {
             let text = first.text("content", of: .taskResult)
-            content = text.isEmpty ? nil : text
+            content = text.isEmpty ? nil : Self.unmasked(text, by: content)
         }
         let person = try call.person()
         let name = call.access.map { $0.userName ?? $0.subject } ?? person
         return Command(SubmitTask(key, variables: document, by: person, named: name, content: content))
+    }
+
+    /// The first submission's content as it was sent. A retry has the values that were masked when it was kept.
+    private static func unmasked(_ kept: String, by retried: String?) -> String {
+        let (limits, mask) = (JSONLimits(depth: 256), JSONValue.string("***"))
+        func merged(_ old: JSONValue, _ new: JSONValue) -> JSONValue {
+            switch (old, new) {
+            case (.array(let items), .array(let others)) where items.count == others.count:
+                return .array(zip(items, others).map { merged($0, $1) })
+            case (.object(var object), .object(let others)):
+                // A masked field has lost its type and options too.
+                if object["path"] != nil, object["value"] == mask { return new }
+                for member in object.members {
+                    object.set(member.key, merged(member.value, others[member.key] ?? member.value))
+                }
+                return .object(object)
+            default: return old == mask ? new : old
+            }
+        }
+        guard let retried, let old = try? JSONParser.parse(kept, limits: limits),
+            let new = try? JSONParser.parse(retried, limits: limits)
+        else { return kept }
+        let whole = merged(old, new)
+        return whole == old ? kept : String(decoding: whole.serialized(), as: UTF8.self)
     }
 
     /// Nil if there is too much to keep.
