@@ -43,6 +43,7 @@ struct FileReviewTests {
         ("{transform: {from: {file: a.csv}, to: {connection: '', table: ''}}}", "missing-argument; missing-argument"),
         ("{transform: {from: {file: a.csv, text: a}}}", "unknown-argument"),
         ("{mail: {connection: a, to: a@b.example, attachments: 'a-${{ day }}.pdf'}}", "type-mismatch"),
+        ("{mail: {connection: a, to: '', cc: ''}}", "missing-argument"),
         ("{lock: 5}, {lock: {name: a, timeToLive: '${{ 5 }}m', permits: '${{ 2 }}'}}", ""),
         ("{job: work, if: day > today()}", "type-mismatch date(day)"),
         ("{job: work, if: who.aeg > 1}", "unknown-entry age"),

@@ -94,7 +94,8 @@ package struct JobReview {
         let namesSomething =
             switch argument.type {
             case .connection, .sql: true
-            default: !argument.companions.isEmpty
+            // Empty copies are ignored, but an empty `to` fails a mail.
+            default: !argument.companions.isEmpty || argument.group == "recipients" && argument.name == "to"
             }
         if namesSomething, object[argument.name] == .string("") {
             self.findings.append((own, FEELFinding(.missingArgument, "\(subject) is empty.", advice: "Fill it in.")))
