@@ -179,7 +179,11 @@ steps:
         self.assertEqual(self.whole(key, "codes"), ["a1", "b2", "c3"])
         self.assertEqual(self.api.send("POST", "/v2/process-instances", {"processDefinitionId": "cards", "variables": {"codes": ["***"]}})[0], 400)
         path = f"{OWN}/inbox/tasks/{self.api.search('/v2/user-tasks', processInstanceKey=key)[0]['userTaskKey']}"
-        self.api.call("POST", f"{path}/completion", {"values": {"card": {"owner": "Cleo-the-owner", "word": "second-w0rd"}}})
+        impact = self.api.call("POST", f"{OWN}/types/card/impact", {"schema": schema})
+        self.assertEqual((impact["misfitCount"], {user["id"] for user in impact["users"]}), (0, {"cards"}))
+        completion = {"values": {"card": {"owner": "Cleo-the-owner", "word": "second-w0rd"}}}
+        for attempt in ("first", "retried"):
+            self.assertEqual(self.api.send("POST", f"{path}/completion", completion, "application/json", {"Idempotency-Key": "card"})[0], 204, attempt)
         self.assertEqual(self.whole(key, "card"), {"owner": "Cleo-the-owner", "pin": 4711, "word": "second-w0rd"})
         result = str(self.api.call("GET", f"{path}/summary"))
         self.assertIn("Cleo-the-owner", result)

@@ -233,7 +233,9 @@ final class TypeImpact {
             let instance = row.integer("processInstanceKey", of: view) ?? 0
             let objects = row.integer("scopeKey", of: view) == instance ? own + inner : inner
             guard let object = objects.first(where: { $0.variable == name }), let schema = self.schemas[object.type],
-                !object.isOptional || json != "null"
+                !object.isOptional || json != "null",
+                // A mask fits few types, and trying rules on the whole value would betray it.
+                row.text("hiddenValue", of: view).isEmpty
             else { return nil }
             let listing = DataTypeMisfit(
                 kind: "variable",
