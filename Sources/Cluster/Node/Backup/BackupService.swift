@@ -29,6 +29,10 @@ final class BackupService: Sendable {
         /// Set while a new backup waits for the last round of its predecessor's archive.
         var awaitsLastRound = false
         var nextSurvey = ContinuousClock.now
+        /// Whether a round of the archive is wanted ahead of its time.
+        var wantsRound = false
+        /// The archive has all that was committed before this.
+        var confirmedAt: ContinuousClock.Instant?
     }
 
     /// How long a stop waits for the archive's last round.
@@ -236,6 +240,20 @@ final class BackupService: Sendable {
         }
     }
 
+    /// Archives the log now.
+    ///
+    /// - Returns: whether the archive needs no entry any more that was committed before this call.
+    func awaitArchive(timeout: Duration) async -> Bool {
+        let start = ContinuousClock.now
+        state.withLock { $0.wantsRound = true }
+        return await waitUntil(pause: .milliseconds(50), deadline: start + timeout) {
+            state.withLock { state in
+                let hasNoBackup = state.current != nil && state.status.backups.isEmpty && !state.status.areGone
+                return hasNoBackup || state.confirmedAt.map { $0 >= start } == true
+            }
+        }
+    }
+
     private func archiveLog() async {
         guard let interval = settings.logInterval else { return }
         var archive: LogArchive?
@@ -255,8 +273,10 @@ final class BackupService: Sendable {
             // A new group's log is retained for the archive only once a round has asked for it.
             if count != groupCount { (groupCount, due) = (count, min(due, .now + .seconds(1))) }
             let (newest, followed) = state.withLock { ($0.status.backups.last?.name, $0.followed) }
-            guard isLast || isAwaited || newest != followed || ContinuousClock.now >= due else { return isLast }
-            due = .now + interval
+            let isWanted = state.withLock { exchange(&$0.wantsRound, with: false) }
+            let start = ContinuousClock.now
+            guard isLast || isAwaited || isWanted || newest != followed || start >= due else { return isLast }
+            due = start + interval
             // A node that stops last has no quorum to wait for.
             let confirms = !isLast || access.hasQuorum
             if newest != followed {
@@ -275,6 +295,7 @@ final class BackupService: Sendable {
                 state.withLock { state in
                     (state.status.archivedUntil, state.status.archiveFailure) = (time, nil)
                     state.lastArchived = .now
+                    if confirms { state.confirmedAt = start }
                     // Earlier releases cannot restore those, and their digests cannot be compared.
                     if hasAddedGroups, state.status.backups.last?.name == newest { state.schedule.archiveBroke() }
                 }

@@ -53,6 +53,14 @@ package struct FilePurge: Sendable {
         }
     }
 
+    /// Has this node's continuous backup, if any, copy all that is committed.
+    ///
+    /// - Returns: false if it could not. Then no node may `run` with an earlier mark.
+    package func awaitArchive(timeout: Duration) async -> Bool {
+        guard node.configuration.backups?.logInterval != nil else { return true }
+        return await node.vitals.backupService?.awaitArchive(timeout: timeout) ?? false
+    }
+
     /// - Parameter nudge: has a group write an entry. An idle one neither syncs its state nor stores its commit index,
     ///   and so never compacts its log.
     package func run(_ mark: Mark, nudge: (GroupID) async -> Void) async throws {
@@ -68,6 +76,10 @@ package struct FilePurge: Sendable {
                 (try? await offload { try file.checkpoint(empties: true) }) == true
             }
         }
+        try await purgeServices()
+    }
+
+    package func purgeServices() async throws {
         for service in node.base.expiry.services { try await service.purgeDeleted() }
     }
 

@@ -31,6 +31,8 @@ package final class NodeVitals: Sendable {
     /// Starts tracking the age of backups, if they are scheduled.
     func watch(_ service: BackupService) { backups.withLock { $0 = (service, clock.now) } }
 
+    var backupService: BackupService? { backups.withLock { $0?.service } }
+
     /// Nil without a schedule for backups.
     package var backupAgeSeconds: Int64? {
         guard let (service, since) = backups.withLock({ $0 }) else { return nil }
