@@ -4,7 +4,7 @@ import json
 import time
 import unittest
 
-from backups import Site
+from backups import Site, digest
 from event_stream import activate, one_task, read, start
 from harness import Api, long, start_thalweg, wait_for
 from lakes import finish, flush
@@ -100,6 +100,38 @@ class Deleting(unittest.TestCase):
         for keys, status in [([], 400), ([running], 409), ([called], 409), ([str((2 << 51) - 1)], 404)]:
             self.assertEqual(self.api.send("POST", f"{OWN}/erasures", {"processInstanceKeys": keys})[0], status, keys)
         self.assertEqual(self.thalweg.cli("erasures").stdout, "no erasures\n")
+
+
+class BesideBackups(unittest.TestCase):
+    def test_a_purge_waits_for_the_archive_and_a_restore_erases_only_the_listed_versions(self):
+        site = Site(self.addCleanup).serve(log="1s")
+
+        def put(name, text):
+            return site.api.call("PUT", f"{OWN}/objects/files/{name}", text.encode(), "text/plain")["objectKey"]
+
+        backup = site.root / site.back_up()
+        put("file-shared", "Bob")
+        middle = put("file-shared", "Ann")
+        put("file-own", "Ann")
+        until = site.archived()
+        put("file-shared", "Cem")
+        latest = put("file-own", "Ann again")
+        # The restart ends the archive's hold on the log.
+        site.kill()
+        away = backup.rename(site.root / "away")
+        site.apis = dict(zip(site.nodes, site.start(site.options), strict=True))
+        site.add()
+
+        key = site.api.call("POST", f"{OWN}/erasures", {"otherKeys": [middle, latest]})["erasureKey"]
+
+        wait_for("the purge", lambda: "cannot archive" in json.dumps(site.api.call("GET", f"{OWN}/erasures/{key}")))
+        away.rename(backup)
+        completed(site.api, key)
+        site.kill()
+        orders = dict(site.holdings)
+        site.holdings |= dict.fromkeys(["file-shared", "file-own"])
+        self.assertEqual(site.restored(backup, "--trial"), orders | {"file-shared": digest("Cem")})
+        self.assertEqual(site.restored(backup, "--trial", "--until", until), {"file-shared": digest("Bob")})
 
 
 class Erasing(unittest.TestCase):

@@ -36,6 +36,7 @@ extension CodingSamples {
         ("objectHeld", ObjectHeld(ObjectHoldRecord(key: key, objectKey: other, holder: key))),
         ("objectReleased", ObjectReleased(key)),
         ("objectReprieved", ObjectReprieved(key: key, until: 7)),
+        ("objectReinstated", ObjectReinstated(key: key)),
         ("blobMoved", BlobMoved(key: key, place: "0f")),
         ("objectStoreSaved", ObjectStoreSaved(ObjectStoreRecord(storeID: "1e", location: "s3://b"))),
     ]

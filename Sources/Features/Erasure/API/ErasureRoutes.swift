@@ -4,6 +4,7 @@ import Gateway
 import HTTPAPI
 import InstanceRecords
 import Node
+import Objects
 import Records
 import StateMachine
 import System
@@ -87,6 +88,7 @@ extension Call {
             command.isCheck = true
             _ = try await asNode.submitFurther(Command(command))
         }
+        erasure.others = try await Self.withEarlierVersions(erasure.others, service.node)
         try await Duties(on: service.node).requireNone(instances: erasure.instances, objects: erasure.others)
         let command = Command(RecordErasure(erasure))
         let answer = try await isKeyed ? asNode.submit(command) : asNode.submitFurther(command)
@@ -100,6 +102,32 @@ extension Call {
         await waitUntil(pause: .milliseconds(10), deadline: .now + .seconds(3)) { service.isListed(key) }
         listing.cancel()
         return try await report(on: key)
+    }
+
+    /// The latest version stands for its whole object. Which one that is must be settled now, not by a restore.
+    private static func withEarlierVersions(_ keys: [Key], _ node: NodeContext) async throws -> [Key] {
+        let view = View.object
+        // By tenant and collection, then by name.
+        var latest: [[String]: [String: Int64]] = [:]
+        try await node.queries.rows(of: view, where: "objectKey", in: keys) { row in
+            guard row.integer("isLatest", of: view) == 1 else { return }
+            let place = [row.text("tenantId", of: view), row.text("collection", of: view)]
+            latest[place, default: [:]][row.text("name", of: view)] = row.integer("version", of: view)
+        }
+        var all = Set(keys)
+        for (place, versions) in latest {
+            let filter = SearchFilter.all([
+                view.equals("tenantId", .text(place[0])), view.equals("collection", .text(place[1])),
+                .compare(field: view.position("name"), .in, values: versions.keys.map { .text($0) }),
+            ])
+            try await node.queries.pages(of: view, filter) { rows in
+                for row in rows where row.integer("version", of: view) ?? 0 < versions[row.text("name", of: view)] ?? 0
+                {
+                    all.insert(row.key("objectKey", of: view))
+                }
+            }
+        }
+        return all.sorted()
     }
 
     private static func checkEndedRoots(_ keys: [Key], _ node: NodeContext) async throws {

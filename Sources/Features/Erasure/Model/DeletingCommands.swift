@@ -56,10 +56,8 @@ package struct DeleteItems: CommandKind, FieldCoded {
         }
         if instances.isEmpty, others.isEmpty { try transaction.emit(LogAdvanced()) }
         for key in instances { try transaction.deleteInstance(key) }
-        for key in others {
-            for removed in try transaction.deleteLooseItem(key) ? [key] : transaction.eraseVersion(key) {
-                try transaction.deleteEvents(of: removed, in: DeletedSpanRecord(from: nil, until: transaction.now))
-            }
+        for key in others where try transaction.deleteLooseItem(key) || transaction.eraseVersion(key) {
+            try transaction.deleteEvents(of: key, in: DeletedSpanRecord(from: nil, until: transaction.now))
         }
         return .done
     }

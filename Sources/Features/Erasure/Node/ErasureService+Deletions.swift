@@ -57,14 +57,18 @@ extension ErasureService {
 
     func purgeRegularly() async {
         var purged: [GroupID: Key] = [:]
+        // Whether the log may still have entries of a group that has moved away.
+        var mayHaveEntries = true
         await every(.seconds(5), sleepsFirst: true) {
             let mark = FilePurge(node).mark
             // A node without a group hears of no deletion, but may have the logs of jobs.
-            let isDue = mark.deletions.contains { $1 != purged[$0] } || node.groups.hosted.count == 1
+            let hasGroups = node.groups.hosted.count > 1
+            if hasGroups { mayHaveEntries = true }
+            let isDue = mark.deletions.contains { $1 != purged[$0] } || !hasGroups
             guard isDue, (try? await Task.sleep(for: Self.grace)) != nil else { return }
             do {
-                try await purge(mark)
-                purged = mark.deletions
+                if mayHaveEntries { try await purge(mark) } else { try await FilePurge(node).purgeServices() }
+                (purged, mayHaveEntries) = (mark.deletions, hasGroups)
                 try await Task.sleep(for: Self.rest)
             } catch {
                 guard !Task.isCancelled else { return }
@@ -74,6 +78,7 @@ extension ErasureService {
     }
 
     func purge(_ mark: FilePurge.Mark) async throws {
+        try await awaitArchives()
         try await FilePurge(node).run(mark) { group in
             if node.groups.clusterLevel >= DeleteItems.since { try? await send(DeleteItems(in: group)) }
         }

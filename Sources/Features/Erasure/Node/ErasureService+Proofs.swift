@@ -29,12 +29,13 @@ extension ErasureService {
 
     var peerHandlers: [PeerHandler] {
         [
+            archiveHandler,
             PeerHandler(SweptRequest.self) { [node] request, _ in
                 guard let runner = node.groups.instances.first(where: { $0.group == request.group }) else {
                     throw PeerHandler.Refusal()
                 }
                 try await FilePurge(node).awaitHistory(of: runner)
-            }
+            },
         ]
     }
 

@@ -39,6 +39,8 @@ final class ErasureService: NodeService {
     let node: NodeContext
     /// Why this node's last attempt at a place has failed.
     let troubles = Mutex<[ErasureRecord.Proof.Place: String]>([:])
+    /// Whether each other member had continuous backup when it last answered.
+    let hasArchive = Mutex<[NodeID: Bool]>([:])
     /// The erasures that are known to be beside the backups, and with which key.
     private let listed = Mutex<(keyID: String?, keys: Set<Key>)>((nil, []))
     private let copy = Mutex(Rules())
@@ -65,6 +67,7 @@ final class ErasureService: NodeService {
     func run() async {
         await withDiscardingTaskGroup { tasks in
             tasks.addTask { await self.purgeRegularly() }
+            tasks.addTask { await self.watchArchives() }
             tasks.addTask { await RetentionSweeper(service: self).run() }
             tasks.addTask { await self.repeating(.files) { try await self.proveOwnFiles() } }
             tasks.addTask { await self.repeating(.backups) { try await self.listBesideBackups() } }

@@ -54,19 +54,21 @@ extension LakeWriter {
     /// Adds the ended instances that these have called, directly or through others.
     private func withCalled(_ roots: Set<Int64>) throws -> Set<Int64> {
         guard let log = tables[LakeTable.instances.rawValue], let first = roots.min() else { return roots }
-        var calls: [(called: Int64, caller: Int64)] = []
         // A called instance has a greater key than its caller.
-        for file in log.files.values where file.statistics["maxValues"].integer(Self.keyField.name) ?? .max > first {
-            try read(file, of: log, [Self.keyField, ParquetField("parent_process_instance_key", .int64)]) { columns in
-                for row in 0..<columns[0].count {
-                    guard let caller = columns[1].integer(at: row), let key = columns[0].integer(at: row) else {
-                        continue
+        let files = log.files.values.filter { $0.statistics["maxValues"].integer(Self.keyField.name) ?? .max > first }
+        let fields = [Self.keyField, ParquetField("parent_process_instance_key", .int64)]
+        var (keys, count) = (roots, 0)
+        // At most one pass for each level of calls, and one more. The calls of other instances may not fit into memory.
+        while exchange(&count, with: keys.count) < keys.count {
+            for file in files {
+                try read(file, of: log, fields) { columns in
+                    for row in 0..<columns[0].count where columns[1].integer(at: row).map(keys.contains) == true {
+                        if let key = columns[0].integer(at: row) { keys.insert(key) }
                     }
-                    calls.append((key, caller))
                 }
             }
         }
-        return calls.sorted(by: <).reduce(into: roots) { if $0.contains($1.caller) { $0.insert($1.called) } }
+        return keys
     }
 
     /// Removes the rows of some instances and of those that they have called from all tables, and deletes every file

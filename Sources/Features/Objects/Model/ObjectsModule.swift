@@ -19,7 +19,7 @@ extension Module {
             ObjectRemoved.self, BlobStored.self, BlobDiscarded.self, BlobDropped.self, UploadSaved.self,
             UploadEnded.self, ObjectCopied.self, ObjectEntrySaved.self, ObjectEntryRemoved.self, ObjectLockSaved.self,
             ObjectLockRemoved.self, ArrivalSaved.self, ArrivalEnded.self, BlobMoved.self, ObjectStoreSaved.self,
-            ObjectHeld.self, ObjectReleased.self, ObjectReprieved.self,
+            ObjectHeld.self, ObjectReleased.self, ObjectReprieved.self, ObjectReinstated.self,
         ],
         commands: [
             StoreObject.self, DeleteObject.self, SaveCollection.self, DeleteCollection.self, BeginUpload.self,

@@ -60,7 +60,7 @@ struct NodeJobLogs: JobLogGateway, NodeService {
         let answers = await base.link?.askAll(LogPartsRequest(key: key), of: others, timeout: Self.diskPatience) ?? [:]
         let silent = others.filter { answers[$0] == nil }
         let all = await own + others.flatMap { answers[$0] ?? [] }
-        let gone = (try? await goneRoots(of: all)) ?? []
+        let gone = await hiddenRoots(of: all)
         return (all.filter { !gone.contains($0.rootInstanceKey) }, silent.map(\.rawValue))
     }
 
@@ -74,23 +74,27 @@ struct NodeJobLogs: JobLogGateway, NodeService {
             let request = LogPartRequest(name: name, start: start)
             found = try await base.ask(request, of: NodeID(node), timeout: Self.diskPatience)
         }
-        guard let found, (try? await goneRoots(of: [found.part]))?.isEmpty != false else { return nil }
+        guard let found, await hiddenRoots(of: [found.part]).isEmpty else { return nil }
         return found
     }
 
     func purgeDeleted() async throws {
         let parts = await store.parts(of: nil)
-        let gone = try await goneRoots(of: parts)
+        let gone = try await missing(Set(parts.map(\.rootInstanceKey)), .linearizable)
         await store.remove(parts.filter { gone.contains($0.rootInstanceKey) }.map(\.name))
     }
 
-    /// The root instances of these parts that were deleted or have expired.
-    private func goneRoots(of parts: [JobLogPart]) async throws -> Set<Int64> {
-        var gone = Set(parts.map(\.rootInstanceKey).filter { $0 > 0 })
+    /// The logs of an instance that a replica shows can be read without a quorum. One that it lacks may just be new.
+    private func hiddenRoots(of parts: [JobLogPart]) async -> Set<Int64> {
+        (try? await missing(missing(Set(parts.map(\.rootInstanceKey)), .stale), .linearizable)) ?? []
+    }
+
+    /// Those of the root instances that were deleted or have expired.
+    private func missing(_ roots: Set<Int64>, _ consistency: ReadConsistency) async throws -> Set<Int64> {
+        var gone = roots.filter { $0 > 0 }
         guard !gone.isEmpty else { return [] }
         let filter = SearchFilter.compare(field: 0, .in, values: gone.map { .integer($0) })
-        try await base.queries.forEachPage(of: .processInstance, where: filter, size: 1_000, consistency: .linearizable)
-        {
+        try await base.queries.forEachPage(of: .processInstance, where: filter, size: 1_000, consistency: consistency) {
             for row in $0 { gone.remove(row.integer("processInstanceKey", of: .processInstance) ?? 0) }
         }
         return gone
