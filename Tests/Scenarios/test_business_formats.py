@@ -94,6 +94,7 @@ class BusinessFormats(FileCase):
             (500, envelope(FAULT_11), {}),
             (400, envelope(FAULT_12, SOAP_12), {}),
             (200, envelope(FAULT_11), {}),
+            (200, envelope(FAULT_11.replace("7", "7" * 1_100_000)), {}),
             (200, envelope(FAULT_11), {"saveTo": "fault.xml"}),
             (200, envelope(FAULT_11), {"paging": {"items": ITEMS}}),
         ):

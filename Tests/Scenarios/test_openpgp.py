@@ -112,6 +112,8 @@ class OpenPGP(FileCase):
             with self.subTest(pattern):
                 self.refuses(pattern, "decrypt", message)
         self.refuses("^BAD_CONTENT.*damaged", "decrypt", changed, verify=False)
+        old = self.gpg("--recipient-file", "we.pub", "--rfc2440", "--cipher-algo", "AES", "--encrypt", input=b"pay")
+        self.refuses("^BAD_CONTENT.*no integrity protection", "decrypt", old, verify=False)
         packed = self.gpg("--recipient-file", "we.pub", "--compress-algo", "zlib", "--encrypt", input=bytes(3 << 20))
         self.refuses("^TOO_LARGE.*maxMegabytes", "decrypt", packed, verify=False, maxMegabytes=2)
 

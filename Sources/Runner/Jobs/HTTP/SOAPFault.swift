@@ -5,14 +5,14 @@ import Rows
 /// The refusal of a SOAP service, in version 1.1 or 1.2. Its status is usually 500, which would be retried.
 enum SOAPFault {
     static let code = "SOAP_FAULT"
-    /// Faults may have a stack trace.
+    /// How much of an error's body is read. Faults may have a stack trace.
     static let largestBytes = 1 << 20
 
     /// Nil if the response is no fault. Statuses like 429 and 503 keep their meaning, since gateways wrap them in one.
     ///
     /// - Parameter bytes: the body in UTF-8.
     static func failure(status: Int, _ bytes: [UInt8], masked: (String) -> String = { $0 }) -> JobFailure? {
-        guard status < 300 || status == 400 || status == 500, bytes.count <= largestBytes, XMLValue.isLikely(bytes),
+        guard status < 300 || status == 400 || status == 500, XMLValue.isLikely(bytes),
             bytes.contains("Fault>".utf8),
             let fault = (try? XMLValue.read(bytes))?.value(atDottedPath: "Envelope.Body.Fault")
         else { return nil }

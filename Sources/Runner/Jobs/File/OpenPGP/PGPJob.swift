@@ -80,6 +80,9 @@ struct PGPJob {
             let keys = report.lines("NO_SECKEY").compactMap(\.last).prefix(5).joined(separator: ", ")
             throw damage("is encrypted for another key (\(keys)). Send your partner the public part of 'privateKey'")
         }
+        if report.errors.contains("message was not integrity protected") {
+            throw damage("has no integrity protection. Ask your partner to turn on MDC in their program")
+        }
         // Exactly one content, inside the encryption.
         let expected: [Substring] = ["BEGIN_DECRYPTION", "PLAINTEXT", "DECRYPTION_OKAY"]
         let steps: [Substring] = report.status.compactMap(\.first).filter { expected.contains($0) }
