@@ -4,7 +4,7 @@ package import StateMachine
 
 /// The version before an erased one is the latest again.
 struct ObjectReinstated: EventKind, FieldCoded {
-    static let number: UInt64 = 1_750
+    static let number: UInt64 = 1_715
     static let since: FeatureLevel = 6
     static let blank = Self(key: Key(0))
     var key: Key
