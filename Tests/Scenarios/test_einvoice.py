@@ -111,6 +111,11 @@ class Reading(InvoiceCase):
         )
         self.assertEqual((found[3]["lines"][0]["net"], found[3]["differences"]), (100, [{"line": "1", "stated": 100, "computed": 98}]))
 
+    def test_a_negative_credit_note_is_booked_only_if_that_is_accepted(self):
+        xml = self.xml(PLAIN | {"lines": [TEA | {"quantity": -1}]}).replace(">380<", ">381<")
+        self.assert_fail(self.read, (xml, "^BAD_INVOICE: CREDIT-SIGN: .* -119.00"))
+        self.assertEqual(self.read(xml, acceptRules=["CREDIT-SIGN"])[0]["bookingAmount"], 119)
+
     def test_a_wrong_sum_or_a_missing_field_names_its_rule(self):
         xml = self.xml(RICH)
         self.assert_fail(
@@ -219,6 +224,12 @@ class Writing(InvoiceCase):
         self.assertEqual(re.findall(r"<[\w:]+/>", xml), ["<ram:ApplicableHeaderTradeDelivery/>"])
         self.write(invoice, profile="XRECHNUNG", folder="again")
         self.assertEqual((self.files / "again/0.xml").read_text(), xml)
+
+    def test_a_price_or_a_quantity_may_be_a_quotient(self):
+        lines = [TEA | {"price": "=19.95 / 1.19"}, TEA | {"quantity": "=1 / 3", "price": 90}]
+        step = {"id": "xml", "einvoice.write": {"file": "work://a.xml", "invoice": PLAIN | {"lines": lines}}}
+        run = self.thalweg.run_bundle(json.dumps({"name": "third", "steps": [step], "outputs": {"lines": "=xml.invoice.lines"}}))
+        self.assertEqual([(line["price"], line["net"]) for line in run["outputs"]["lines"]], [(16.764705882353, 16.76), (90, 30)])
 
     def test_the_manual_writes_a_pdf(self):
         page = (PROJECT / "docs/reference/e-invoices.md").read_text()

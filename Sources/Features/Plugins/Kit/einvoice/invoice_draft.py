@@ -21,6 +21,7 @@ _DRAFT = INVOICE | {
     "bookingAmount": Field("", "", "amount"),
     "cashDiscounts": Field("", "", _DISCOUNT, is_list=True),
 }
+_DECIMALS = 12
 _NOT_IN_XML = re.compile("[\x00-\x08\x0b\x0c\x0e-\x1f\ud800-\udfff\ufffe\uffff]")
 
 
@@ -35,6 +36,9 @@ def _typed(value: Json, kind: str | Shape, place: str) -> Json:
         raise invalid(place, "expected a text or a number")
     if isinstance(value, Decimal) and kind not in ("number", "amount"):
         raise invalid(place, f"expected a text, not {value}")
+    # A quotient, like a net price from a gross one, has 34 digits.
+    if isinstance(value, Decimal) and abs(value) < 10**18 and value != (short := round(value, _DECIMALS)):
+        value = short
     text = f"{value:f}" if isinstance(value, Decimal) else str(value).strip()
     if found := _NOT_IN_XML.search(text):
         raise invalid(place, f"XML cannot have the character U+{ord(found[0]):04X}")

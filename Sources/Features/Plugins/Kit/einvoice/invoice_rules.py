@@ -111,6 +111,10 @@ def _fields(invoice: Row) -> Problems:
     code = invoice["typeCode"]
     if code and code not in (INVOICE_TYPES if invoice["kind"] == "invoice" else CREDIT_NOTE_TYPES):
         yield "BR-CL-01", f"typeCode {code[:20]} is not known for the kind '{invoice['kind']}'"
+    # By the standard it charges the buyer, but some programs write a cancellation that way.
+    if invoice["kind"] == "credit-note" and (gross := invoice["totals"]["gross"] or 0) < 0:
+        text = "which may be a refund or a charge. A credit note states a refund as a positive amount"
+        yield "CREDIT-SIGN", f"totals.gross of the credit note is {gross}, {text}"
     if invoice["periodStart"] and invoice["periodEnd"] and invoice["periodEnd"] < invoice["periodStart"]:
         yield "BR-29", "periodEnd is before periodStart"
     if invoice["taxCurrency"] and invoice["totals"]["taxInTaxCurrency"] is None:
