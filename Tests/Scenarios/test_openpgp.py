@@ -93,6 +93,8 @@ class OpenPGP(FileCase):
         self.assertEqual(content, CONTENT)
         self.assertIn(f"publicKey {signer}", self.thalweg.cli("connections", "test", "bank").stdout)
         self.assertEqual(self.output("decrypt", self.message("stranger"), verify=False), (None, CONTENT))
+        marked = b"\xef\xbb\xbf" + self.sqop("armor", input=self.message("bank"))
+        self.assertEqual(self.output("decrypt", marked), (signer, CONTENT))
 
     def test_nothing_is_published_before_the_check_has_passed(self):
         whole = self.message("bank")

@@ -1,3 +1,4 @@
+import Basics
 import JSON
 import JobKit
 import JobSchema
@@ -116,7 +117,7 @@ struct PGPJob {
             throw JobFailure.badContent("\(quoted(signature.path)) is too large for a signature. Swap it with 'path'?")
         }
         var bytes: [UInt8] = []
-        try signature.forEachPiece(job.attempt) { bytes += $0 }
+        try withoutMark(signature).forEachPiece(job.attempt) { bytes += $0 }
         return try gpg.run(["--verify", gpg.file("signature", bytes), "-"], input: source)
     }
 
@@ -125,7 +126,7 @@ struct PGPJob {
         let limit = max(try with.requiredInteger("maxMegabytes") << 20, source.size)
         let report = try gpg.run(
             options + ["--max-output", "\(limit + 1)", "--decrypt"],
-            input: source,
+            input: try withoutMark(source),
             output: output
         )
         guard try output.source().size <= limit, report.isSuccess || !report.errors.contains("--max-output") else {
@@ -134,6 +135,19 @@ struct PGPJob {
         // A second message behind the first.
         if report.lines("ERROR").contains(where: { $0.contains("proc_pkt.plaintext") }) { throw damage(report) }
         return report
+    }
+
+    /// Programs on Windows write a byte order mark before the armor, which GnuPG then does not find.
+    private func withoutMark(_ message: FileSource) throws -> FileSource {
+        let mark = TextDecoder.byteOrderMark
+        guard try message.piece(at: 0, job.attempt).starts(with: mark + Array("-----".utf8)) else { return message }
+        let copy = try ScratchFile()
+        var skipped = mark.count
+        try message.forEachPiece(job.attempt) {
+            try copy.write(Array($0.dropFirst(skipped)))
+            skipped = 0
+        }
+        return try copy.source()
     }
 
     private func damage(_ text: String) -> JobFailure { .badContent("\(quoted(source.path)) \(text)") }
