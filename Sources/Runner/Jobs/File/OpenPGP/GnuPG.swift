@@ -114,7 +114,7 @@ struct GnuPG {
 
     private static func source(_ text: String) throws -> FileSource {
         let file = try ScratchFile()
-        try file.write(Array((text + "\n").utf8))
+        try file.write(Array((text.trimmingPrefix("\u{FEFF}") + "\n").utf8))
         return try file.source()
     }
 
