@@ -154,6 +154,28 @@ class Erasing(unittest.TestCase):
         self.assertEqual(traces(ann, site.root / "node9"), {})
         self.assertEqual(api.search("/v2/process-instances", processDefinitionId="slow"), [])
 
+    @long
+    def test_nothing_is_left_in_a_snapshot_that_was_sent(self):
+        site = Site(self.addCleanup, key=True, nodes=3)
+        site.serve(log="1s")
+        api = site.api
+        api.deploy(MODELS)
+        ann, bob = Person(api), Person(api)
+        site.kill_node(3)
+        first = api.call("POST", f"{OWN}/erasures", {"processInstanceKeys": [ann.key]})["erasureKey"]
+        waiting = {1: "ERASED", 2: "ERASED", 3: "PENDING"}
+        wait_for("two nodes", lambda: states(api.call("GET", f"{OWN}/erasures/{first}"), "log") == waiting)
+        site.restart_node(3)
+        wait_for("a snapshot", lambda: any(traces(bob, folder) for folder in site.root.glob("node*/state/*/outgoing-*")))
+
+        second = api.call("POST", f"{OWN}/erasures", {"processInstanceKeys": [bob.key], "otherKeys": bob.others})["erasureKey"]
+
+        # The log is held for two minutes after a snapshot.
+        time.sleep(120)
+        completed(api, second)
+        for folder in ("node1", "node2", "node3"):
+            self.assertEqual(traces(bob, site.root / folder), {}, folder)
+
     def test_nothing_is_left_on_any_node_or_after_a_restore(self):
         site = Site(self.addCleanup, key=True, nodes=3, founding=["--groups", "3"])
         site.serve("--lake", "lake", "--lake-every", "1h", log="1s")

@@ -6,6 +6,7 @@ import Synchronization
 final class GroupFiles: Sendable {
     private struct State {
         var sources: [GroupID: SnapshotExchange.Source]
+        weak var snapshots: SnapshotExchange?
         /// The callback that switches each group's readers to new files.
         var readers: [GroupID: @Sendable (SnapshotExchange.Source) -> Void] = [:]
     }
@@ -17,6 +18,12 @@ final class GroupFiles: Sendable {
     init(_ sources: [GroupID: SnapshotExchange.Source], damages: DamageMonitor) {
         state = Mutex(State(sources: sources))
         self.damages = damages
+    }
+
+    /// What keeps copies of these files for other nodes; nil for a single server.
+    var snapshots: SnapshotExchange? {
+        get { state.withLock { $0.snapshots } }
+        set { state.withLock { $0.snapshots = newValue } }
     }
 
     var all: [GroupID: SnapshotExchange.Source] { state.withLock { $0.sources } }

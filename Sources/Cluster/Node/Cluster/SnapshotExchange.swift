@@ -42,6 +42,8 @@ final class SnapshotExchange: SnapshotInstalling {
         var departure = SnapshotDeparture()
         /// By the number of the snapshot.
         var made: [UInt64: Made] = [:]
+        /// When each snapshot was begun that `discard` has not dealt with.
+        var begun: [UInt64: ContinuousClock.Instant] = [:]
         /// The throttle of the current or latest snapshot.
         var making: MoveThrottle.Copy?
         var draft: Draft?
@@ -93,6 +95,7 @@ final class SnapshotExchange: SnapshotInstalling {
         self.files = files
         self.damages = damages
         self.pace = pace
+        files.snapshots = self
     }
 
     /// The receivers of the group's snapshot need the entries after this index.
@@ -117,6 +120,27 @@ final class SnapshotExchange: SnapshotInstalling {
         }
     }
 
+    /// Deletes the snapshots that were begun before a deletion took effect. The last one would stay until a restart.
+    ///
+    /// - Returns: false while a follower may still need one.
+    func discard(_ group: GroupID, begunBefore time: ContinuousClock.Instant) throws -> Bool {
+        let numbers = state.withLock { state -> [UInt64]? in
+            guard let known = state[group] else { return [] }
+            let old = known.begun.filter { $0.value <= time }.map(\.key)
+            let isSuperseded = known.made.keys.contains { !old.contains($0) }
+            guard !old.isEmpty, !isSuperseded else { return old }
+            guard known.departure.heldIndex(now: clock.now) == .max else { return nil }
+            state[group]?.departure.replaced()
+            state[group]?.made = [:]
+            return old
+        }
+        for number in numbers ?? [] {
+            try files[group]?.folder.removeOutgoing(number)
+            state.withLock { $0[group]?.begun[number] = nil }
+        }
+        return numbers != nil
+    }
+
     // MARK: Making and serving
 
     /// A snapshot to offer to a follower; nil while it is being made.
@@ -130,6 +154,7 @@ final class SnapshotExchange: SnapshotInstalling {
                 isDamaged: known.damage != nil,
                 now: clock.now
             )
+            if case .make(let number)? = action { state[group]?.begun[number] = .now }
             return (action, source)
         }
         if case .offer(let snapshot)? = action { return snapshot }

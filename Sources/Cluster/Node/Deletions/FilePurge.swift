@@ -8,8 +8,8 @@ import StateStore
 import Synchronization
 import System
 
-/// Removes what deletions have left in a node's log, its write-ahead files and the files of its services. Each step may
-/// be repeated.
+/// Removes what deletions have left in a node's log, its write-ahead files, its snapshots and the files of its
+/// services. Each step may be repeated.
 package struct FilePurge: Sendable {
     /// How far the node's groups of instances had come at some moment.
     package struct Mark: Sendable {
@@ -74,6 +74,9 @@ package struct FilePurge: Sendable {
         for (group, file) in node.savedStates where group != .cluster {
             try await wait("A snapshot or a backup is still reading the state of group \(group)") {
                 (try? await offload { try file.checkpoint(empties: true) }) == true
+            }
+            try await wait("Another node may still need a snapshot of group \(group)") {
+                (try? await offload { try node.files.snapshots?.discard(group, begunBefore: swept) ?? true }) == true
             }
         }
         try await purgeServices()
