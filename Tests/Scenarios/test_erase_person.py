@@ -3,7 +3,9 @@
 import json
 import re
 import secrets
+import unicodedata
 import unittest
+from urllib.parse import quote
 
 from ceremonies import Ceremonies, flows, process, task
 from harness import PROJECT, wait_for
@@ -83,6 +85,24 @@ class Erasing(unittest.TestCase):
         wait_for("the loops", lambda: self.plan(bea) == loops)
         amount = self.start("plain", amount=9317)
         self.assertEqual(self.plan("9317"), {amount: "UNCERTAIN"})
+
+    def test_a_value_is_found_however_a_text_encodes_it(self):
+        ann = f"zo\u00eb+{address()}"
+        others = [address() for _ in range(30)]
+        forms = [
+            f"https://shop.example/?to={quote(ann)}&x=1",
+            json.dumps({"to": ann}),
+            "the server said: " + json.dumps(f"Unknown:\n{ann}"),
+            unicodedata.normalize("NFD", ann),
+        ]
+        expected = {self.start("plain", text=form): None for form in forms}
+        for crowd in (json.dumps([{"to": to} for to in [*others, ann]]), ", ".join([*others, ann])):
+            expected[self.start("plain", text=crowd)] = "SHARED"
+        self.start("plain", text=quote(f"jo.{ann}"))
+        self.assertEqual(self.plan(ann), expected)
+        self.assertEqual(self.plan(forms[-1]), expected)
+        copy = self.site.cli("erase", "--value", ann, "--export").stdout
+        self.assertEqual([other for other in others if other in copy], [])
 
     def test_a_subject_is_found_without_reading_instances(self):
         ann, new = address(), address()

@@ -134,6 +134,7 @@ enum PersonRoutes {
         }
         plan.notSearched += [
             "large or binary files, overwritten sensitive values, and variables of buffered messages and queued runs",
+            "signals, published events, alarms, and messages that have expired",
             "instances that have left the history but are still in the lake: see 'thalweg lake erase'",
             "accounts, and the names of those who have worked on something",
         ]

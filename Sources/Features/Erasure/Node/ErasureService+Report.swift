@@ -12,6 +12,7 @@ extension ErasureService {
         "copies that others have made of the backups, the lake or a disk",
         "objects, buffered messages and evaluations that the erasure does not list, and events that were published",
         "the lake's rows of no instance: the correlation keys and ids of messages, names of objects, and evaluations",
+        "the summaries of alarms that jobs have raised, also in the nodes' logs",
         "the ids of runs, the names of those who acted, and the audit log",
     ]
 
