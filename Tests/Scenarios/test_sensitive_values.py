@@ -111,6 +111,29 @@ outputs: {{expires: =login.body.expires, greeting: =get.body.greeting}}
         self.assertIn("recorded as ***", recorded.stdout + recorded.stderr)
         self.assert_hidden(TOKEN, "open-sesame-1", control="ada-the-user")
 
+    def test_printed_tokens_and_their_kin_are_in_no_log_or_alarm(self):
+        text = """
+name: printing
+inputs: {id: string, secret: string, key: string}
+steps:
+  - id: login
+    shell: {command: [/bin/echo, '{"access_token": "access-${{ id }}", "refresh_token": "refresh-${{ id }}"}'], output: json}
+  - {id: plain, shell: [/bin/echo, =id]}
+  - job: send
+    with: {headers: {Authorization: "Bearer ${{ login.output.access_token }}", X-Api-Key: =key}, form: {client_secret: =secret}}
+  - alarm: {name: printed, summary: "Got ${{ login.output.access_token }}"}
+"""
+        self.api.deploy({"printing.bundle.yaml": text})
+        key = self.start("printing", id="of-this-run", secret="client-s3cret", key="k3y-of-the-api")
+        self.assertEqual(self.work("send")["headers"]["Authorization"], "Bearer access-of-this-run")
+        wait_for("the end", lambda: self.api.search("/v2/process-instances", processInstanceKey=key, state="COMPLETED"))
+        self.assertEqual(self.shown(key)["login"]["output"], {"access_token": "***", "refresh_token": "***"})
+        log, alarms = self.site.cli("logs", key).stdout, str(self.api.call("GET", f"{OWN}/alarms"))
+        self.assertIn("The output is sensitive", log)
+        self.assertIn("process:printed", alarms)
+        self.assertEqual(re.findall(r"\S*of-this-run", log + alarms), ["of-this-run"])
+        self.assert_hidden("client-s3cret", "k3y-of-the-api", control="of-this-run")
+
     def test_declared_values_reach_workers_and_no_filter(self):
         self.api.deploy({"payout.bundle.yaml": GUIDE})
         customer = {"name": "Grace-the-payee", "iban": "DE02120300000000202051"}

@@ -74,6 +74,7 @@ struct LeasedWork: JobWork {
         )
         let sensitive = job.customHeaders.member("thalweg:sensitive")?.stringValue.flatMap { try? JSONParser.parse($0) }
         for text in (sensitive?.arrayValue ?? []).compactMap(\.stringValue) { attempt.hide(text, inData: false) }
+        attempt.hidesOutput = job.customHeaders.member("thalweg:sensitiveOutput") != nil
         let outcome: JobOutcome
         switch await self.ending(of: job, attempt) {
         case .outcome(let own):

@@ -39,6 +39,7 @@ package final class Attempt: Sendable {
         var connection: Connection?
         var named: [String: Connection] = [:]
         var secrets = SecretMask()
+        var hidesOutput = false
         var hasActed = false
         var moves: [FolderMove] = []
         var dryRun: DryRun?
@@ -129,6 +130,12 @@ package final class Attempt: Sendable {
     /// - Parameter inData: false for a name or an address, which is hidden only in logs and messages.
     package func hide(_ secret: String, inData: Bool = true) {
         state.withLock { $0.secrets.add(secret, inData: inData) }
+    }
+
+    /// Whether a program's output is a sensitive value, and so must stay out of the log.
+    package var hidesOutput: Bool {
+        get { state.withLock { $0.hidesOutput } }
+        set { state.withLock { $0.hidesOutput = newValue } }
     }
 
     /// A result without credentials. If it had one, the log says so, since the data is no longer what was received.

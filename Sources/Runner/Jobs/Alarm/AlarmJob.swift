@@ -30,9 +30,11 @@ enum AlarmJob: BuiltInJob {
     static func isHarmlessToRepeat(_ with: JobArguments) -> Bool { true }
 
     static func run(_ with: JobArguments, _ context: JobContext) async throws -> JSONValue {
+        // It goes to every channel, and into the nodes' logs.
+        let summary = try with.text("summary").map { context.attempt.secrets.masked($0) }
         let body = JSONFields(texts: [
             "name": try with.required("name"), "action": try with.word("action"),
-            "severity": try with.word("severity"), "summary": try with.text("summary"),
+            "severity": try with.word("severity"), "summary": summary,
         ])
         let cluster = try context.cluster
         return try await cluster.send(.holding(cluster.job, "alarm", body))

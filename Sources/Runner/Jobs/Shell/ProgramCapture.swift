@@ -27,13 +27,14 @@ struct ProgramCapture {
         (format, meanings) = (try with.word("output"), try Self.meanings(with))
         masks = KeptProgram.Outlet.allCases.map { _ in attempt.secrets }
         dataMask = attempt.secrets.forEvents.forData
+        if attempt.hidesOutput { attempt.note("The output is sensitive, so it is not in this log.") }
     }
 
     mutating func receive(_ chunk: [UInt8], from outlet: KeptProgram.Outlet, isLast: Bool = false) {
         let bytes = masks[outlet.rawValue - 1].pass(chunk, isLast: isLast)
         switch outlet {
         case .output:
-            attempt.write(bytes, to: .output)
+            if !attempt.hidesOutput { attempt.write(bytes, to: .output) }
             guard !isCut else { return }
             let data = dataMask.pass(chunk, isLast: isLast)
             isCut = output.count + data.count > limit

@@ -14,12 +14,19 @@ struct ModelFlow {
 extension ProcessModel {
     private static let credentialNames: Set = [
         "password", "passphrase", "authorization", "proxy-authorization", "clientsecret", "apikeyvalue",
+        "client_secret", "access_token", "refresh_token", "x-api-key",
     ]
+    private static let bodyCredentials: [ValuePath] = [["password"], ["client_secret"], ["refresh_token"]]
+    private static let headerCredentials: [ValuePath] = [["authorization"], ["x-api-key"]]
+    private static var wholeArguments: [ValuePath] {
+        let sent: [ValuePath] = bodyCredentials.flatMap { [["body"] + $0, ["form"] + $0] }
+        return sent + headerCredentials.map { ["headers"] + $0 } + [["password"]]
+    }
     /// Where an argument has credentials, if it is passed whole. Outside these arguments, a fixed text under such a
     /// name is more likely the type or mapping of a column.
     private static let usualCredentials: [String: [ValuePath]] = [
-        "with": [["password"], ["body", "password"], ["form", "password"], ["headers", "authorization"]],
-        "headers": [["authorization"]], "body": [["password"]], "form": [["password"]], "connection": [["password"]],
+        "with": wholeArguments, "headers": headerCredentials, "body": bodyCredentials, "form": bodyCredentials,
+        "connection": [["password"]],
         "authentication": [["password"], ["token"], ["clientsecret"], ["apikeyvalue"]],
     ]
 

@@ -43,6 +43,12 @@ final class SensitivePlan {
         self.model = model
         for place in given { add(place) }
         spread(along: Dictionary(grouping: flows) { $0.value.to[0] }, by: origin)
+        // The answer of an OAuth2 login has more tokens than the one that is sent on.
+        for place in places where place.isCredential && place.path.count > 1 && place.path.last == "access_token" {
+            for name in ["refresh_token", "id_token"] {
+                add(SensitivePlace(scope: place.scope, path: place.path.dropLast() + [name], isCredential: true))
+            }
+        }
         sourceCount = places.count
         spread(along: Dictionary(grouping: flows) { $0.value.from[0] }, by: product)
     }

@@ -104,14 +104,25 @@ struct SensitiveValues: EnginePart, UsesSensitivePlanner {
     /// Tells a runner which of the values that it gets must stay out of its log. The header is never stored.
     func adding(to headers: [UInt8], of job: JobRecord, variables: VariableDocument) throws -> [UInt8] {
         guard job.type.hasPrefix("thalweg:") || job.type.hasPrefix("io.camunda:"),
-            let texts = try state.elementInstance(job.elementInstanceKey).flatMap(texts(at:)),
+            let element = try state.elementInstance(job.elementInstanceKey), let texts = try texts(at: element),
             var object = ValueMask.parse(headers)?.objectValue
         else { return headers }
         let found = texts.occurring(in: .array(variables.entries.compactMap { ValueMask.parse($0.value) }))
-        guard !found.isEmpty else { return headers }
+        let hidesOutput = try ["thalweg:shell", "thalweg:ssh"].contains(job.type) && hidesOutput(of: element)
+        guard !found.isEmpty || hidesOutput else { return headers }
         let list = JSONValue.array(found.map { .string($0) }).serialized()
         object.set("thalweg:sensitive", .string(String(decoding: list, as: UTF8.self)))
+        if hidesOutput { object.set("thalweg:sensitiveOutput", .string("true")) }
         return JSONValue.object(object).serialized()
+    }
+
+    /// Whether some of what a program prints will be hidden in its result. Its log is written before that is known.
+    private func hidesOutput(of element: ElementInstanceRecord) throws -> Bool {
+        guard let record = try state.processInstance(element.processInstanceKey) else { return false }
+        let process = try process(record.definitionKey)
+        let plan = try sensitivePlanner.plan(of: process, learned: record.sensitivePlaces)
+        let paths = plan?.paths(in: "result", scope: process.model.index(of: element.elementID)) ?? []
+        return paths.contains { $0.isEmpty || $0.rest(after: ["output"]) != nil }
     }
 
     /// It avoids `instance`, which would reject a whole activation of jobs for one quarantined instance.
