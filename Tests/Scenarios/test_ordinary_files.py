@@ -398,7 +398,9 @@ class OrdinaryFiles(FileCase):
         rules = {"schema": {"sku": {}, "note": {}}, "to": {"connection": "stock_db", "table": "stock", "key": ["sku"]}}
         self.transform(self.put("a.csv", "SKU;Qty;Note\nA;1;fragile\n"), **rules).result()
         self.transform(self.put("a.csv", "sku;qty\nA;2.5\n"), **rules).result()
-        self.transform("a.csv", map="{sku: sku, note: note}", **rules).result()
+        self.transform("a.csv", map="{sku: sku, qty: qty, note: note}", **rules).result()
+        renamed = self.transform(self.put("b.csv", "sku;remark\nB;x\n"), map="{sku: sku, note: note}", **rules)
+        self.assertIn("nothing reads 'remark'", renamed.failure())
         derived = '{sku: sku, note: if note = "x" then "y" else note}'
         self.assertIn("could empty it", self.transform("a.csv", map=derived, **rules).failure())
         self.assertIn("is ambiguous", self.transform(self.put("a.csv", "sku;qty\nA;1.200\n"), **rules).failure())

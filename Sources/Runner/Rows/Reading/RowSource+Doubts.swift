@@ -48,9 +48,16 @@ extension RowSource {
             return absent
         }
         // What an expression makes of the null cannot be told from a value that is meant.
-        for name in absent where mayEmpty(name) {
-            let text = "The source has no column \(quoted(name)), so the update could empty it in the table."
-            attempt.warn("\(text) If that is meant, give the field a 'default'.", as: .missingField, field: name)
+        for name in absent {
+            let others = schema.leftOut(beside: name, among: table?.layout?.names ?? [])
+            let start = "The source has no column \(quoted(name))"
+            if mayEmpty(name) {
+                let text = "\(start), so the update could empty it in the table."
+                attempt.warn("\(text) If that is meant, give the field a 'default'.", as: .missingField, field: name)
+            } else if !others.isEmpty {
+                let text = "\(start), which 'map' reads, but nothing reads \(listed(others)). Correct the name."
+                attempt.warn(text, as: .missingField, field: name)
+            }
         }
         return []
     }

@@ -106,6 +106,12 @@ package struct RowSchema {
         return decides && !field.hasDefault ? unread(of: columns) : []
     }
 
+    /// The columns that `map` leaves out although it reads this absent field. One of them may be the field, renamed.
+    func leftOut(beside field: String, among columns: [String]) -> [String] {
+        let isRead = usage.references.joined().contains { Layout.joinedForm(of: $0) == Layout.joinedForm(of: field) }
+        return usage.isPartial && isRead ? unread(of: columns) : []
+    }
+
     /// Rejects a table of which no row could be right.
     ///
     /// - Parameter sheets: those of the workbook, if the table is in one.
