@@ -100,6 +100,9 @@ package struct JobReview {
         if namesSomething, object[argument.name] == .string("") {
             self.findings.append((own, FEELFinding(.missingArgument, "\(subject) is empty.", advice: "Fill it in.")))
         }
+        for (fault, advice) in Self.faults(of: argument, in: object[argument.name] ?? .null) {
+            self.findings.append((own, FEELFinding(.typeMismatch, "\(subject) \(fault).", advice: advice)))
+        }
         for other in argument.companions where object[other]?.isNull ?? true {
             let message = "\(subject) needs \(name(other)), and the job fails without it."
             self.findings.append((own, FEELFinding(.missingArgument, message, advice: "Add the argument.")))
@@ -107,6 +110,20 @@ package struct JobReview {
         if let other = argument.rivals.first(where: isGiven) {
             let message = "\(subject) cannot be given together with \(name(other))."
             self.findings.append((own, FEELFinding(.unknownArgument, message, advice: "Remove one of them.")))
+        }
+    }
+
+    /// Texts that are often typed, and with which the job certainly fails.
+    private static func faults(of argument: JobArgument, in value: JSONValue) -> [(String, advice: String)] {
+        (value.arrayValue ?? [value]).compactMap(Self.text).compactMap { text in
+            if argument.name == "delimiter", text.utf8.count != 1 {
+                return ("must be one ASCII character, but is \(excerpt(text))", "Give the sign, not its name.")
+            }
+            guard argument.group == "recipients", !text.contains(where: "<\"{".contains) else { return nil }
+            // A single word is taken for a variable that lacks its '='.
+            let signs = text.count { $0 == "@" }
+            guard signs > 1 || signs == 0 && text.split(separator: " ").count > 1 else { return nil }
+            return ("has \(excerpt(text)), which is not one address", "Write ada@example.com, and a list for several.")
         }
     }
 

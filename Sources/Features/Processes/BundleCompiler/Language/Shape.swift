@@ -40,7 +40,10 @@ indirect enum Shape: Sendable {
         case .list(.step): "a list of steps"
         case .list: "a list"
         case .map, .object: "keys with values"
-        case .either(let shapes): shapes.map(\.phrase).joined(separator: ", or ")
+        case .either(let shapes):
+            // The phrase for an expression already names what it stands for.
+            shapes.map(\.phrase).filter { own in !shapes.contains { $0.phrase.hasPrefix("\(own), or ") } }
+                .joined(separator: ", or ")
         case .step: "a step"
         }
     }
