@@ -235,6 +235,11 @@ class Requests(unittest.TestCase):
         for condition in [guess, {"$or": [guess]}, {"errorMessage": "a"}]:
             self.assertEqual(ida.send("POST", f"{OWN}/inbox/requests/search", {"filter": condition})[0], 400)
 
+    def test_a_dry_run_is_no_request(self):
+        before = self.api.search(f"{OWN}/inbox/requests")
+        self.api.call("POST", f"{OWN}/dry-runs", {"name": "a.bundle.yaml", "content": "name: tried\nsteps: [{id: a, set: 1}]"})
+        self.assertEqual(len(self.api.search(f"{OWN}/inbox/requests")), len(before))
+
     def submit(self, client, name, **values):
         [latest] = self.api.search("/v2/process-definitions", processDefinitionId=name, isLatestVersion=True)
         path = f"{OWN}/inbox/processes/{latest['processDefinitionKey']}/instances"

@@ -49,11 +49,17 @@ enum OwnRequestsRoute {
         var details: [TaskDetails.Detail] = []
     }
 
-    /// Passes the caller's requests.
+    /// Passes the caller's requests. A dry run is none.
     static func own(_ call: Call) -> SearchFilter {
         let own = call.access?.isOwner("startedBy", "startedByKey", of: view) ?? .any([])
         let tenants = view.oneOf(call.access.flatMap { $0.isAdministrator ? nil : $0.tenants }, "tenantId")
-        return .all([own, isCalled(false)] + tenants)
+        let tag = view.position("processDefinitionVersionTag")
+        let isReal = SearchFilter.any([
+            .compare(field: view.position("processDefinitionVersion"), .greater, values: [.integer(0)]),
+            .compare(field: tag, .exists, values: [.integer(0)]),
+            .compare(field: tag, .notEqual, values: [.text(DefinitionRecord.dryRunTag)]),
+        ])
+        return .all([own, isCalled(false), isReal] + tenants)
     }
 
     /// Why instances were terminated, by their keys. Only the message of a rejection is meant for the requester.
@@ -145,7 +151,11 @@ enum OwnRequestsRoute {
             let name = row.text("elementName", of: elements)
             if !name.isEmpty { found[row.values[root], default: Progress()].outcome = name }
         }
-        for (key, ending) in try await endings(of: rows, call) { found[key, default: Progress()].ending = ending.word }
+        for (key, ending) in try await endings(of: rows, call) {
+            found[key, default: Progress()].ending = ending.word
+            // A bundle's end event is named after its error.
+            if found[key]?.outcome == ending.word { found[key]?.outcome = nil }
+        }
         for (key, start) in try await TaskResult.starts(of: rows, call) {
             found[key, default: Progress()].details = Array((TaskDetails.details(of: start) ?? []).prefix(3))
         }
