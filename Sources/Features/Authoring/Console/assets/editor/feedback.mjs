@@ -43,8 +43,9 @@ export function findings(draft, show) {
     const warning = text => {
         const [note] = notesOf({ warnings: [text] });
         const sign = h('span', { class: 'sign is-warning' }, t('editor.warning'));
-        // A bundle's warnings need their line.
-        return note.elementId && !draft.isBundle ? item(note) : h('li', null, sign, h('span', null, text));
+        // A bundle's warnings need their line or step, but not the name under which the draft was checked.
+        const told = text.replace(/^[^\s:]+: warning: /, '');
+        return note.elementId && !draft.isBundle ? item(note) : h('li', null, sign, h('span', null, told));
     };
     const state = !draft.report ? 'ended' : all.length > 0 ? 'bad' : warnings.size > 0 ? 'warning' : 'done';
     const summary = {

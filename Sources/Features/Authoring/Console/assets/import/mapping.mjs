@@ -5,7 +5,7 @@ import { expressionField } from '../editor/expression.mjs';
 import { h } from '../element.mjs';
 import { count } from '../figures.mjs';
 import { serialized } from '../json.mjs';
-import { button } from '../parts.mjs';
+import { button, choice } from '../parts.mjs';
 import { t } from '../text.mjs';
 import { inside } from '../yaml/edit.mjs';
 import { problemNote } from './allowances.mjs';
@@ -16,6 +16,7 @@ import {
     joinedForm,
     mapText,
     newColumns,
+    readyFilters,
     readyFormulas,
     referenceTo,
     sourceOf,
@@ -223,6 +224,17 @@ function columnList(mapping) {
     ];
 }
 
+/** @type {(mapping: Mapping) => unknown} nothing beside a `where` of the author's own */
+function filterChoice({ step, sources }) {
+    const options = sources.flatMap(source =>
+        readyFilters(source).map(([kind, condition]) => [condition, t(`import.filter-${kind}`, source)]),
+    );
+    const all = [['', t('import.filter-none')], ...options];
+    const where = step.get(['where']) ?? '';
+    const set = (/** @type {string} */ value) => step.set(['where'], value || undefined);
+    return all.some(([condition]) => condition === where) && choice(t('import.filter'), where, all, set);
+}
+
 /** @type {(preview: import('../editor/asking.mjs').Answer, order: string[]) => object} */
 function resultView({ value, problem, isStale }, order) {
     const { outcome, reason, counts = {}, rows, targets } = value ?? {};
@@ -253,6 +265,7 @@ function resultView({ value, problem, isStale }, order) {
             h('span', { class: `sign is-${sign[0]}`, role: 'status' }, sign[1]),
         ),
         text && problemNote(text),
+        text && text.includes('totals-row') && h('p', { class: 'more' }, t('import.totals')),
         problem && h('p', { class: 'more' }, t('import.alone')),
         columns.length > 0 && rowGrid(t('import.result'), names, rows, { isNumber }),
         isGood && h('p', { class: 'more' }, t('import.nothing-written')),
@@ -288,6 +301,7 @@ export function mappingView(step) {
                 again,
             ),
             columnList(mapping),
+            h('div', { class: 'import-options', key: 'filter' }, filterChoice(mapping)),
         ),
         resultView(preview, mapping.columns?.map(column => column.name) ?? []),
         !mapping.columns && statementView(mapping, preview),

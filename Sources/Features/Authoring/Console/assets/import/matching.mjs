@@ -172,6 +172,17 @@ export function readyFormulas({ name, type }, column) {
     return Object.entries({ number: numbers, string: texts, datetime: { day: `date(${own})` } }[type] ?? {});
 }
 
+/** @type {(source: Source) => [name: string, condition: string][]} each a `where` that leaves out a row of totals */
+export function readyFilters({ name, type }) {
+    const own = referenceTo(name);
+    if (type !== 'string') return [['empty', `${own} != null`]];
+    const text = `get or else(${own}, "")`;
+    return [
+        ['empty', `trim(${text}) != ""`],
+        ['total', `not(matches(trim(${text}), "^(summe|gesamt|gesamtsumme|sum|total):?$", "i"))`],
+    ];
+}
+
 /**
  * A table's texts are left out: once they are declared, a row of units would pass for data. Below a title they stay,
  * because the header is found by the names of the fields.

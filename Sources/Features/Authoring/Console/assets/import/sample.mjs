@@ -5,8 +5,9 @@ import { h } from '../element.mjs';
 import { bytes, count } from '../figures.mjs';
 import { serialized } from '../json.mjs';
 import { button, choice, field, suggested } from '../parts.mjs';
+import { edit } from '../steps/editing.mjs';
 import { t } from '../text.mjs';
-import { inside } from '../yaml/edit.mjs';
+import { inside, valueAt, withValue } from '../yaml/edit.mjs';
 import { isObject } from '../yaml/write.mjs';
 import { problemNote } from './allowances.mjs';
 import { fileOf, sampleCollection, sampleMegabytes, sampleOf, storeSample } from './inspections.mjs';
@@ -41,6 +42,15 @@ const usualFormats = [
     [/^\d{4}-\d\d-\d\d$/, 'yyyy-MM-dd'],
 ];
 
+/** @type {(step: Step) => void} A step that names no file yet reads the one that starts the run. */
+function readArrivingFile(step) {
+    if (step.get(['from', 'file'])) return;
+    const input = ['inputs', 'trigger'];
+    const isDeclared = valueAt(step.draft.text, input) !== undefined;
+    if (isDeclared || edit(step.draft, text => withValue(text, input, 'object')))
+        step.set(['from', 'file'], '=trigger.path');
+}
+
 /** @type {(step: Step, file?: File) => void} */
 function take(step, file) {
     if (!file) return;
@@ -48,7 +58,11 @@ function take(step, file) {
         step.console.tell(t('import.too-large', { limit: sampleMegabytes }), true);
         return;
     }
-    void step.console.act(() => storeSample(step, file).then(() => expectSample(step)));
+    void step.console.act(async () => {
+        await storeSample(step, file);
+        expectSample(step);
+        readArrivingFile(step);
+    });
 }
 
 /** @type {(step: Step, kind: string, ...content: unknown[]) => object} */

@@ -92,6 +92,14 @@ export const importTexts = {
     'import.count-updated': ['{text} of them stored already', 'davon {text} schon gespeichert'],
     'import.count-skipped': ['{text} skipped', '{text} übersprungen'],
     'import.count-deleted': ['{text} to delete', '{text} zu löschen'],
+    'import.filter': ['Leave out rows', 'Zeilen auslassen'],
+    'import.filter-none': ['None', 'Keine'],
+    'import.filter-empty': ['If {name} is empty', 'Wenn {name} leer ist'],
+    'import.filter-total': ['If {name} is “Total”, “Summe” or the like', 'Wenn {name} „Summe“, „Gesamt“ o. Ä. ist'],
+    'import.totals': [
+        'Choose under “Leave out rows” how a row of totals can be told.',
+        'Wählen Sie unter „Zeilen auslassen“, woran eine Summenzeile zu erkennen ist.',
+    ],
     'import.would-fail': ['The step would fail', 'Der Schritt würde fehlschlagen'],
     'import.alone': [
         'This preview runs the step alone. If it needs other steps or inputs, choose Dry run.',
