@@ -57,7 +57,7 @@ import Testing
             ("UTF-16BE", [0xFE, 0xFF], ""),
             ("UTF-16LE", [], #","encoding":"UTF-16""#),
             ("UTF-32LE", [0xFF, 0xFE, 0, 0], ""), ("UTF-8", [0xEF, 0xBB, 0xBF], #","encoding":"windows-1252""#),
-            ("CP850", [], #","encoding":"CP850""#), ("UTF-8", [], #","encoding":"windows-1252""#),
+            ("CP850", [], #","encoding":"CP850""#),
         ] as [(String, [UInt8], String)]
     )
     func `a mark or a name gives the encoding`(name: String, mark: [UInt8], options: String) async throws {
@@ -65,22 +65,6 @@ import Testing
         let bytes = try TextEncoder(name).encode(text, isLast: true)
 
         #expect(try await Self.rows(mark + bytes, options) == Self.prices)
-    }
-
-    @Test(arguments: [0, 65_534, 65_535, 65_536, 140_000])
-    func `the first other characters tell UTF-8 from a named code page`(ascii: Int) async throws {
-        try await Workbench.with { bench async throws in
-            let start = String(repeating: "a", count: ascii)
-            let read = #"{"action":"read","path":"a","encoding":"windows-1252"}"#
-            for (name, end) in [("UTF-8", "€ü"), ("UTF-8", "ü"), ("CP1252", "ä"), ("CP1252", "äb"), ("CP1252", "ß…")] {
-                let bytes = try TextEncoder(name).encode(Array((start + end).utf8), isLast: true)
-                try Files.write(bytes, to: "\(bench.folder)/a")
-                let isWhole = try await bench.run("file", read).text("content") == start + end
-                #expect(isWhole, "\(end) in \(name)")
-            }
-            try Files.write(Array(("ü" + start).utf8) + [0xE4, 0x20], to: "\(bench.folder)/a")
-            if ascii > 65_000 { #expect(try await bench.failure("file", read).text.contains("one encoding")) }
-        }
     }
 
     @Test func `a file that two delimiters split evenly is refused`() async throws {

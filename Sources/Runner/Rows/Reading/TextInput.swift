@@ -10,10 +10,6 @@ package final class TextInput {
     /// Nil for a string.
     private var decoder: TextDecoder?
     private let named: String?
-    /// For UTF-8. While a code page is named and all text so far is ASCII, it reads along, and may take over.
-    private var spare: TextDecoder?
-    private var undecided: [UInt8] = []
-    private var isOverruled = false
     private var isOver = false
     private let content: [UInt8]
     private let file: FileContent?
@@ -34,8 +30,6 @@ package final class TextInput {
         (self.named, content, pieceBytes) = (named, [], 64 << 10)
         access = (file, attempt)
         self.file = try FileContent(of: file, attempt)
-        let isCodePage = ["CP125", "CP85", "CP437", "ISO-8859", "ISO8859"].contains { encoding?.hasPrefix($0) == true }
-        if named != nil, isCodePage { spare = try? TextDecoder(start: [], named: "UTF-8") }
     }
 
     /// - Parameter content: valid UTF-8.
@@ -75,33 +69,9 @@ package final class TextInput {
         }
         (offset, isOver) = (file?.offset ?? offset + piece.count, piece.isEmpty)
         do {
-            let bytes = spare == nil ? piece : settleEncoding(by: piece)
-            return try decoder?.decode(bytes, isLast: isOver) ?? bytes
+            return try decoder?.decode(piece, isLast: isOver) ?? piece
         } catch {
-            guard isOverruled else { throw JobFailure(error, in: access?.file.path) }
-            throw JobFailure.badContent("\(error), although earlier lines are. Have the file saved in one encoding")
+            throw JobFailure(error, in: access?.file.path)
         }
-    }
-
-    /// A code page takes any bytes, so UTF-8 without a mark would silently turn `ü` into `Ã¼`. The first piece that is
-    /// not ASCII decides.
-    ///
-    /// - Returns: the bytes for the decoder.
-    private func settleEncoding(by piece: [UInt8]) -> [UInt8] {
-        let (before, bytes) = (spare, undecided + piece)
-        var trial = before
-        let text: [UInt8]? = try? trial?.decode(bytes, isLast: isOver)
-        let leads = (text ?? []).filter { $0 >= 0xC0 }
-        (spare, undecided) = (nil, [])
-        if let text, leads.isEmpty {
-            // The piece may end within its only other character.
-            (spare, undecided) = (before, Array(bytes.dropFirst(text.count)))
-            _ = try? spare?.decode(text, isLast: false)
-            return text
-        }
-        // A few other pairs may be chance, like `ß…`. These bytes begin Latin letters, signs and punctuation.
-        isOverruled = leads.count > 3 || leads.contains { $0 == 0xC2 || $0 == 0xC3 || $0 == 0xC5 || $0 == 0xE2 }
-        if isOverruled { decoder = before }
-        return bytes
     }
 }
