@@ -28,7 +28,13 @@ struct RunnerErrand {
     ///   - kind: what the runner is to do. It names the run, too.
     ///   - connection: the one that `arguments` name.
     ///   - caller: has been found to have the permission.
-    init(_ kind: String, with arguments: JSONValue, using connection: ConnectionRecord?, in tenantID: String, _ caller: Call)
+    init(
+        _ kind: String,
+        with arguments: JSONValue,
+        using connection: ConnectionRecord?,
+        in tenantID: String,
+        _ caller: Call
+    )
         async throws
     {
         call = caller.asNode
@@ -87,22 +93,22 @@ struct RunnerErrand {
     private static func model(of kind: String, processID: String) -> String {
         let name = kind.prefix(1).uppercased() + kind.dropFirst().replacing("-", with: " ")
         return """
-        <definitions xmlns="http://www.omg.org/spec/BPMN/20100524/MODEL" \
-        xmlns:zeebe="http://camunda.org/schema/zeebe/1.0" id="_definitions" targetNamespace="urn:thalweg">
-          <process id="\(XMLText.escaped(processID))" name="\(name)" isExecutable="true">
-            <startEvent id="_start"/>
-            <sequenceFlow id="_flow" sourceRef="_start" targetRef="\(elementID)"/>
-            <serviceTask id="\(elementID)">
-              <extensionElements>
-                <zeebe:taskDefinition type="\(jobType)" retries="1"/>
-                <zeebe:taskHeaders>
-                  <zeebe:header key="\(JobDeclaration.dryRunHeader)" value="\(kind)"/>
-                </zeebe:taskHeaders>
-                <zeebe:ioMapping><zeebe:input source="=arguments" target="with"/></zeebe:ioMapping>
-              </extensionElements>
-            </serviceTask>
-          </process>
-        </definitions>
-        """
+            <definitions xmlns="http://www.omg.org/spec/BPMN/20100524/MODEL" \
+            xmlns:zeebe="http://camunda.org/schema/zeebe/1.0" id="_definitions" targetNamespace="urn:thalweg">
+              <process id="\(XMLText.escaped(processID))" name="\(name)" isExecutable="true">
+                <startEvent id="_start"/>
+                <sequenceFlow id="_flow" sourceRef="_start" targetRef="\(elementID)"/>
+                <serviceTask id="\(elementID)">
+                  <extensionElements>
+                    <zeebe:taskDefinition type="\(jobType)" retries="1"/>
+                    <zeebe:taskHeaders>
+                      <zeebe:header key="\(JobDeclaration.dryRunHeader)" value="\(kind)"/>
+                    </zeebe:taskHeaders>
+                    <zeebe:ioMapping><zeebe:input source="=arguments" target="with"/></zeebe:ioMapping>
+                  </extensionElements>
+                </serviceTask>
+              </process>
+            </definitions>
+            """
     }
 }
