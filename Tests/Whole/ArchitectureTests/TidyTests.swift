@@ -85,6 +85,10 @@ import Testing
         var found: [(String, Int, Int)] = []
         var open: [(name: String, line: Int, indent: Int)] = []
         for (number, line) in file.lines.enumerated() {
+            // A protocol's requirement has no body.
+            if line.isEmpty, let last = open.last, !file.lines[last.line..<number].contains(where: { $0.has("{") }) {
+                open.removeLast()
+            }
             let mayBegin = line.has("func") || line.has("init")
             guard mayBegin || !open.isEmpty && line.has("}") else { continue }
             let indent = line.withCString { Int(strspn($0, " ")) }

@@ -8,7 +8,7 @@ import ProcessEngine
 import Runners
 import StateMachine
 
-/// Asks a runner something, as the only job of a dry run, so that the question reaches it in the same way as a real job.
+/// Asks a runner something, as the only job of a dry run, so that the question reaches it as a real job would.
 struct RunnerErrand {
     enum Outcome {
         case result(JSONValue)

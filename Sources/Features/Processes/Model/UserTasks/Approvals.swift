@@ -92,7 +92,7 @@ package struct WithdrawRequest: EngineCommand, FieldCoded {
             record.parentInstanceKey == nil, try execution.located(key).record.state == .activated,
             try execution.located(key).record.interruptedBy != key, let approval = try openApproval(in: execution)
         else {
-            throw Rejection(.invalidState, "Request \(key) does not await an approval, so it cannot be withdrawn")
+            throw Rejection(.invalidState, "Request \(key) waits for no approval, so it cannot be withdrawn")
         }
         try execution.suspensions.checkIsRunning(key)
         try execution.authorization.authorize([.terminate], at: key)
