@@ -34,6 +34,7 @@ package struct JobReview {
             scope.others = nil
         }
         self.check(arguments, against: job.arguments, at: [], scope)
+        if job.name == "transform" { self.findings += LoadReview.findings(in: arguments, rows: scope) }
         if !job.arguments.contains(where: { $0.name == "variables" }) { self.columns = [] }
     }
 
@@ -46,7 +47,7 @@ package struct JobReview {
     }
 
     /// Nil if it is no text, or is computed.
-    private static func text(_ value: JSONValue?) -> String? {
+    static func text(_ value: JSONValue?) -> String? {
         value?.stringValue.flatMap { $0.hasPrefix("=") || $0.contains("${{") ? nil : $0 }
     }
 
@@ -94,6 +95,7 @@ package struct JobReview {
         let namesSomething =
             switch argument.type {
             case .connection, .sql: true
+            case .text where argument.name == "file": ["from", "to"].contains(path.last ?? "")
             // Empty copies are ignored, but an empty `to` fails a mail.
             default: !argument.companions.isEmpty || argument.group == "recipients" && argument.name == "to"
             }
@@ -103,6 +105,9 @@ package struct JobReview {
         for (fault, advice) in Self.faults(of: argument, in: object[argument.name] ?? .null) {
             self.findings.append((own, FEELFinding(.typeMismatch, "\(subject) \(fault).", advice: advice)))
         }
+        if let finding = Self.text(object[argument.name]).flatMap({ Self.foreignName($0, of: argument, at: path) }) {
+            self.findings.append((own, finding))
+        }
         for other in argument.companions where object[other]?.isNull ?? true {
             let message = "\(subject) needs \(name(other)), and the job fails without it."
             self.findings.append((own, FEELFinding(.missingArgument, message, advice: "Add the argument.")))
@@ -111,6 +116,25 @@ package struct JobReview {
             let message = "\(subject) cannot be given together with \(name(other))."
             self.findings.append((own, FEELFinding(.unknownArgument, message, advice: "Remove one of them.")))
         }
+    }
+
+    /// Date formats and encodings as Windows and Excel name them.
+    private static func foreignName(_ text: String, of argument: JobArgument, at path: [String]) -> FEELFinding? {
+        // Only a warning, since a byte order mark outranks it. Which names exist depends on the runner's machine.
+        if argument.name == "encoding", text.lowercased() == "ansi" {
+            let advice = "Name the code page, which in Western Europe and the Americas is windows-1252."
+            return FEELFinding(.similarName, "No encoding is called \(excerpt(text)).", advice: advice)
+        }
+        guard argument.name == "format", argument.choices.isEmpty, path.dropLast().last == "schema", text != "serial"
+        else { return nil }
+        // The letters are those of the runner's `DatePattern`, which this layer cannot import.
+        let parts = text.unicodeScalars.split(separator: "'", omittingEmptySubsequences: false)
+        let unquoted = parts.enumerated().filter { $0.offset % 2 == 0 }.flatMap(\.element).map { Character($0) }
+        guard let letter = unquoted.first(where: { $0.isASCII && $0.isLetter && !"yYMdDEHhmsSaXZT".contains($0) })
+        else { return nil }
+        let message = "The format \(excerpt(text)) has the unknown letter \(letter)."
+        let advice = "Write it like dd.MM.yyyy or HH:mm, with other text in single quotes."
+        return FEELFinding(.invalidLiteral, message, advice: advice)
     }
 
     /// Texts that are often typed, and with which the job certainly fails.

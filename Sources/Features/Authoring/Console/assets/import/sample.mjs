@@ -248,6 +248,8 @@ function contents(step, sample) {
         });
     const about = isStale ? t('loading') : [rows, bytes(sample.size)].filter(Boolean).join(' · ');
     const controls = found?.columns.map((name, index) => fieldControls(step, found, name, index));
+    const encoding = String(step.get(['from', 'encoding']) ?? '');
+    const isCodePage = /^(?!utf)\w[\w.-]*$/i.test(encoding) && found?.format !== 'xlsx';
     return [
         h(
             'header',
@@ -257,6 +259,7 @@ function contents(step, sample) {
             chooser(step, 'plain', t('import.other-sample')),
         ),
         readingOptions(step, found),
+        isCodePage && h('small', { key: 'code-page' }, t('import.code-page', { encoding })),
         problem && [
             problemNote(problem),
             h(

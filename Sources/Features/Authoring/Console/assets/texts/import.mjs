@@ -28,6 +28,10 @@ export const importTexts = {
     'import.delimiter-tab': ['Tab', 'Tabulator'],
     'import.delimiter-bar': ['Bar', 'Strich'],
     'import.encoding': ['Encoding', 'Zeichensatz'],
+    'import.code-page': [
+        'Later files must be in {encoding} too, or have a byte order mark (Excel’s “CSV UTF-8”).',
+        'Spätere Dateien brauchen ebenfalls {encoding} oder eine Byte-Order-Mark (in Excel „CSV UTF-8“).',
+    ],
     'import.sheet': ['Sheet', 'Blatt'],
     'import.header': ['Header', 'Kopfzeile'],
     'import.header-has': ['Has names', 'Vorhanden'],
