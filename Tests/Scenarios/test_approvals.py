@@ -66,6 +66,7 @@ ALIASES = rf"""
 # They start nothing, move no token, and give no task to anybody.
 HARMLESS = rf"""
     .*/(search|statistics/.*) /v2/(process-instances|{INSTANCE})/(cancellation|deletion|incident-resolution|resumption|suspension)
+    {OWN}/inbox/requests/[^/]*/withdrawal
     /v2/{INSTANCE}/business-id-assignment {OWN}/{INSTANCE}/(rebinding|termination|variables) /v2/element-instances/[^/]*/variables
     .*/incidents/.*/(resolution|outcome) /v2/batch-operations/.* /v2/jobs/[^/]*(/failure)? {OWN}/inbox/(mail|.*/(files|form|draft))
     {OWN}/schedules/[^/]*(/(pause|resumption|seek|watch|dead-letters/deletion))? {OWN}/process-definitions/.*/promotion
