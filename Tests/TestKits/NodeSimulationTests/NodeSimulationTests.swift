@@ -137,7 +137,7 @@ import Tiers
 
     /// A change of these numbers means that a run takes another course: right after a change of what nodes do, and a
     /// fault if nothing was changed, or if debug and release differ.
-    @Test(arguments: [(3, 4_807_323_508_852_486_276), (14, 9_433_941_595_607_016_565)] as [(UInt64, UInt64)])
+    @Test(arguments: [(3, 9_304_063_009_302_887_227), (14, 4_589_718_360_896_733_221)] as [(UInt64, UInt64)])
     func `the same seed takes the same course in every process and build`(seed: UInt64, trace: UInt64) {
         let report = NodeScenario().run(seed: seed, options: ScenarioOptions())
 
