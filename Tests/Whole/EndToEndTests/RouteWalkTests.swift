@@ -190,6 +190,7 @@ import Testing
                 "roles/worker"
             )
             try await root.grant("spy", "AUDIT_LOG", "*", "READ")
+            try await root.grant("spy", "PROCESS_DEFINITION", "*", "REVEAL_VARIABLE")
             let insider = try await root.user("insider", in: "tenants/north", "roles/reader")
 
             for route in Self.guarded where !Self.forAll.contains(route.name) && !route.pattern.contains("/me/") {

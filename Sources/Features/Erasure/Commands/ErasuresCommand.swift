@@ -21,12 +21,13 @@ struct ErasuresCommand: AsyncParsableCommand {
     @Flag(help: "Wait until the erasure is completed on all nodes.")
     var wait = false
 
+    @OptionGroup var watch: WatchOption
     @OptionGroup var common: CommonOptions
 
     func validate() throws { if wait, key == nil { throw ValidationError("--wait needs the key of an erasure") } }
 
     func run() async throws {
-        try await common.perform { session in
+        try await common.perform(watch) { session in
             let request = APIRequest.own(.get, "/erasures" + (key.map { "/" + $0.text } ?? ""))
             var answer = try await session.connection.send(request)
             while wait, answer.read(as: ErasureReport.self).state == .open {

@@ -34,7 +34,7 @@ class ListTests(BrowserTest):
             expect(rows).to_have_text([instance])
         press(page, "Remove the filter place = found 2")
         expect(page.get_by_role("button", name="Remove the filter")).to_have_count(0)
-        page.get_by_label("Process").select_option("found")
+        page.get_by_role("combobox", name="Process").select_option("found")
         expect(rows).to_have_text([third, second])
         page.locator("#content").press("j")
         page.keyboard.type("jk")
