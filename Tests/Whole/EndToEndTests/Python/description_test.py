@@ -244,7 +244,6 @@ def walk_inbox():
     step("GET /thalweg/v1/inbox/tasks/{userTaskKey}/summary", **task)
     request = {"processInstanceKey": step("POST /thalweg/v1/inbox/processes/{processDefinitionKey}/instances", values, **process)["processInstanceKey"]}
     step("GET /thalweg/v1/inbox/requests/{processInstanceKey}", **request)
-    step("POST /thalweg/v1/inbox/requests/{processInstanceKey}/withdrawal", **request)
     step("PUT /thalweg/v1/inbox/mail", {"newTasks": False}, {"person": "ada"})
     step("GET /thalweg/v1/inbox/mail")
     step("GET /thalweg/v1/feel-functions")
@@ -418,6 +417,10 @@ def walk():
     step("POST /v2/signals/broadcast", {"signalName": "a"})
     step("POST /v2/conditionals/evaluation", {"variables": {}})
     step("POST /v2/expression/evaluation", {"expression": "=[1, unknown]"})
+    asking = "{name: asking, steps: [{id: review, approval: {groups: [a]}}]}"
+    call("POST", "/v2/deployments", files=[("resources", ("asking.bundle.yaml", asking))])
+    asked = call("POST", "/v2/process-instances", {"processDefinitionId": "asking"})["processInstanceKey"]
+    step("POST /thalweg/v1/inbox/requests/{processInstanceKey}/withdrawal", processInstanceKey=asked)
     # A command waits for its task's listeners, so only a task of its own gets one.
     listener = {"type": "a", "eventTypes": ["creating"]}
     step("POST /v2/global-task-listeners", listener | {"id": "a"})
