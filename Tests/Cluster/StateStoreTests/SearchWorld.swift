@@ -283,7 +283,7 @@ final class SearchWorld {
             .variable,
             [
                 .integer(key), .text(name), value, .integer(instance.key), .integer(instance.key),
-                .integer(instance.root), .text(instance.tenant),
+                .integer(instance.root), .text(instance.tenant), .null,
             ],
             instance
         )

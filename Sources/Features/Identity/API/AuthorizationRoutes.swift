@@ -124,7 +124,10 @@ enum AuthorizationRoutes {
 
     private static func row(_ record: AuthorizationRecord) -> ViewRow {
         let isProperty = record.resourceType == "USER_TASK" && record.resourceID != Access.everything
-        let permissions = JSONValue.array(record.permissionNames.map { .string($0) }).serialized()
+        // Camunda's clients refuse a permission that they do not know, so ours are listed only where they were granted.
+        let own = record.owner == ReadyRoles.admin ? [Permission.revealVariable.name, Permission.erase.name] : []
+        let names = record.permissionNames.filter { !own.contains($0) }
+        let permissions = JSONValue.array(names.map { .string($0) }).serialized()
         let texts: [String?] = [
             record.owner.name, record.owner.kind.word, record.resourceType, isProperty ? nil : record.resourceID,
             isProperty ? record.resourceID : nil, String(decoding: permissions, as: UTF8.self),
