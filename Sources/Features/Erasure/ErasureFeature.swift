@@ -16,7 +16,7 @@ package struct ErasureFeature: Feature {
     }
     package var viewRules: [ViewRule] { [ViewRule(.duty) { $0.all(if: $0.access.allows(.erase)) }] }
     package var commands: Subcommands {
-        [.security: [EraseCommand.self, ErasuresCommand.self, KeepCommand.self, RetentionCommand.self]]
+        [.data: [EraseCommand.self, ErasuresCommand.self, KeepCommand.self, RetentionCommand.self]]
     }
 
     package func nodeService(on node: NodeContext) -> (any NodeService)? { ErasureService(node) }
