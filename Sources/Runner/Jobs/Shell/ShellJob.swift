@@ -136,7 +136,7 @@ extension ShellJob: JobRules {
 }
 
 extension Attempt {
-    /// What a program is told about the job and this attempt.
+    /// The environment variables that describe the job and this attempt.
     var programVariables: [(name: String, value: String)] {
         environment + [("THALWEG_IDEMPOTENCY_KEY", idempotencyKey), ("THALWEG_ATTEMPT", String(number))]
     }

@@ -80,7 +80,7 @@ function chooser(step, kind, ...content) {
     );
 }
 
-/** @type {(step: Step, found: any) => object} Without an answer it offers what may mend the reading. */
+/** @type {(step: Step, found: any) => object} Without a result it offers the settings that may fix the error. */
 function readingOptions(step, found) {
     /** @type {(name: string) => any} */
     const given = name => step.get(['from', name]);

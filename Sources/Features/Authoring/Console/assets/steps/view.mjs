@@ -239,8 +239,8 @@ function stepList(page) {
 export function stepsView(page, feedback, diagram) {
     const { console, draft, chosen } = page;
     if (!isObject(valueAt(draft.text, []))) {
-        const mend = button(t('steps.edit-source'), () => console.change({ view: 'yaml' }));
-        const notice = h('section', { class: 'card' }, h('p', { class: 'nothing' }, t('steps.unreadable')), mend);
+        const edit = button(t('steps.edit-source'), () => console.change({ view: 'yaml' }));
+        const notice = h('section', { class: 'card' }, h('p', { class: 'nothing' }, t('steps.unreadable')), edit);
         return h('div', { class: 'step-aside' }, notice, feedback);
     }
     const panel = pagePanels.find(one => one.name === page.panel);
